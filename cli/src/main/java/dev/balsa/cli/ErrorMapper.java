@@ -26,7 +26,8 @@ public final class ErrorMapper {
                     "cannot listen on|UnknownHostException|ConnectException|SocketException|SocketTimeoutException",
                     "check the address and the network"),
             new Symptom("Too many open files", "a higher open file limit"),
-            new Symptom("OutOfMemoryError|insufficient memory|Could not reserve enough space", "again with more memory"),
+            new Symptom(
+                    "OutOfMemoryError|insufficient memory|Could not reserve enough space", "again with more memory"),
             new Symptom(
                     "No space left on device|Disk quota exceeded|File too large|Input/output error|Read-only file system"
                             + "|(Is|Not) a directory|FileNotFoundException|java\\.nio\\.file\\.\\w+Exception",

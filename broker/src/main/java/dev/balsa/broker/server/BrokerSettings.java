@@ -415,7 +415,10 @@ public final class BrokerSettings {
 
     /** @param metadata supplies the topic configurations */
     RetentionDependencies retention(
-            ClusterClock clock, MetadataSource metadata, TopicDefaultsCache topicDefaults, MetadataBarrier barrier,
+            ClusterClock clock,
+            MetadataSource metadata,
+            TopicDefaultsCache topicDefaults,
+            MetadataBarrier barrier,
             RareBranches branches) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionDependencies(

@@ -92,7 +92,11 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     dependencies.clock(),
                     knownTimeMs(prober),
                     settings.config().get(BrokerKeys.CLOCK_JUMP_GRACE_MS));
-            discovery = new ClockExchange(detector, clock, () -> nodeIds(prober), dependencies.platform().branches());
+            discovery = new ClockExchange(
+                    detector,
+                    clock,
+                    () -> nodeIds(prober),
+                    dependencies.platform().branches());
         } catch (IOException | ConfigException | RuntimeException e) {
             opened.close();
             throw e;

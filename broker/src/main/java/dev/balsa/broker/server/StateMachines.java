@@ -118,7 +118,8 @@ final class StateMachines {
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         topicDefaults = settings.topicDefaults(context.brokerId());
 
-        retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
+        retention = settings.retention(
+                context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());

@@ -75,7 +75,11 @@ record TransactionLayer(
                 registrar,
                 new TransactionPeerService(context.identity(), registrar, markers, unfinished),
                 new OrphanedTransactions(
-                        metadata, machines.replicas, machines.coordinators, unfinished, context.clock(),
+                        metadata,
+                        machines.replicas,
+                        machines.coordinators,
+                        unfinished,
+                        context.clock(),
                         context.branches()));
     }
 }

@@ -18,7 +18,7 @@ public record CheckResult(
         Outcome outcome,
         List<String> voidReasons,
         List<Verdict> verdicts,
- Coverage allowances,
+        Coverage allowances,
         RunStatistics statistics,
         List<FaultInterval> faults,
         List<Unavailability> unavailability,

@@ -23,7 +23,9 @@ final class DualOwner implements Checker {
 
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Gained gained && gained.generation() != Response.NONE && !rollbacks.isDiverged(line.number())) {
+        if (event instanceof HistoryEvent.Gained gained
+                && gained.generation() != Response.NONE
+                && !rollbacks.isDiverged(line.number())) {
             for (String partition : gained.partitions()) {
                 findings.countCheck();
                 Claim claim = new Claim(gained.group(), gained.generation(), partition);

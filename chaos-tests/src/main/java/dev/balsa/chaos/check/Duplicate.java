@@ -18,13 +18,10 @@ final class Duplicate implements Checker {
     private final Findings findings = new Findings(Anomaly.DUPLICATE);
     private final Set<PartitionOffset> copies = new HashSet<>();
     private final Set<PartitionOffset> committedCopies = new HashSet<>();
-    
 
     Duplicate(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
-
-    
 
     @Override
     public void onSucceeded(HistoryLine line, Operation operation, Response response) {
@@ -59,8 +56,10 @@ final class Duplicate implements Checker {
         Records records = historyIndex.records();
         findings.countCheck();
         long other = records.visibleOffset(record);
-        boolean mayBeRepeated = historyIndex.rollbacks().mayHaveTorn(Objects.requireNonNull(records.transaction(record)));
-        if (other != offset && committedCopies.add(new PartitionOffset(partition, offset))
+        boolean mayBeRepeated =
+                historyIndex.rollbacks().mayHaveTorn(Objects.requireNonNull(records.transaction(record)));
+        if (other != offset
+                && committedCopies.add(new PartitionOffset(partition, offset))
                 && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, mayBeRepeated)
                 && !historyIndex.expiries().allowsSecondCommit(records.value(record), line)) {
             findings.add(

@@ -59,25 +59,35 @@ final class Expiries {
             case Request.Send send -> {
                 // Only WriteTransaction sends records without idempotence, and only it can begin a transaction again.
                 Origin transaction = transactions.computeIfPresent(
-                        send.transaction(), (_, began) -> new Origin(began.owner(), began.invokedNs(), !send.idempotent()));
-                Origin origin = transaction == null ? new Origin(producer(operation, send), operation.invokedNs(), true) : transaction;
+                        send.transaction(),
+                        (_, began) -> new Origin(began.owner(), began.invokedNs(), !send.idempotent()));
+                Origin origin = transaction == null
+                        ? new Origin(producer(operation, send), operation.invokedNs(), true)
+                        : transaction;
                 Arrays.stream(send.values()).forEach(value -> values.put(value, origin));
             }
-            case Request.Commit commit -> committing(commit.group(), commit.offsets(), new Origin("", operation.invokedNs(), false));
+            case Request.Commit commit ->
+                committing(commit.group(), commit.offsets(), new Origin("", operation.invokedNs(), false));
             case Request.SendOffsets(long number, String group, Map<String, Long> offsets) ->
-                committing(group, offsets, transactions.getOrDefault(number, new Origin("", operation.invokedNs(), false)));
+                committing(
+                        group,
+                        offsets,
+                        transactions.getOrDefault(number, new Origin("", operation.invokedNs(), false)));
             default -> {}
         }
     }
 
     private void committing(String group, Map<String, Long> offsets, Origin origin) {
-        offsets.forEach((partition, offset) -> firstCommits.putIfAbsent(new Position(group, partition, offset), origin));
+        offsets.forEach(
+                (partition, offset) -> firstCommits.putIfAbsent(new Position(group, partition, offset), origin));
     }
 
     void succeeded(HistoryLine line, Operation operation) {
         if (!byLine.isEmpty() && operation.request() instanceof Request.Send send) {
             Origin transaction = transactions.get(send.transaction());
-            uses.computeIfAbsent(transaction == null ? producer(operation, send) : transaction.owner(), _ -> new ArrayList<>())
+            uses.computeIfAbsent(
+                            transaction == null ? producer(operation, send) : transaction.owner(),
+                            _ -> new ArrayList<>())
                     .add(new Use(operation.invokedNs(), line.timeNs()));
         }
     }
@@ -88,7 +98,8 @@ final class Expiries {
 
     /** Accepts a second copy of an idempotent record, if its producer may have expired since the first attempt. */
     boolean allowsDuplicate(long value, HistoryLine line) {
-        return allowances.allows(Allowance.DUPLICATE_AFTER_EXPIRY, wasIdle(values.get(value), line, HistoryEvent.Expiry::producerMs));
+        return allowances.allows(
+                Allowance.DUPLICATE_AFTER_EXPIRY, wasIdle(values.get(value), line, HistoryEvent.Expiry::producerMs));
     }
 
     /** Accepts a second commit of the WriteTransaction with this record, if its id may have expired in between. */
@@ -97,7 +108,8 @@ final class Expiries {
     }
 
     private boolean allowsSecondCommit(@Nullable Origin origin, HistoryLine line) {
-        return allowances.allows(Allowance.COMMIT_REPEATED_AFTER_EXPIRY, wasIdle(origin, line, HistoryEvent.Expiry::transactionalIdMs));
+        return allowances.allows(
+                Allowance.COMMIT_REPEATED_AFTER_EXPIRY, wasIdle(origin, line, HistoryEvent.Expiry::transactionalIdMs));
     }
 
     /** Accepts that a group has no offset in place of an old one, or that of a WriteTransaction that ran again. */

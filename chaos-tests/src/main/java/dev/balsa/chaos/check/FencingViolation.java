@@ -44,8 +44,13 @@ final class FencingViolation implements Checker {
         if (transaction.commitRequestLine() != line.number()
                 || transaction.initLine() == 0
                 || init == null
- // The rollback may hide a later init of this producer.
- || historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, transaction.isCommitted() && historyIndex.rollbacks().mayHaveTorn(transaction))
+                // The rollback may hide a later init of this producer.
+                || historyIndex
+                        .allowances()
+                        .allows(
+                                Allowance.TORN_BY_ROLLBACK,
+                                transaction.isCommitted()
+                                        && historyIndex.rollbacks().mayHaveTorn(transaction))
                 || init.invokedLine() < transaction.initLine()) {
             return;
         }

@@ -41,7 +41,7 @@ public final class HistoryChecker {
                 voidReasons,
                 verdicts,
                 allowances,
- statistics(historyIndex, allowances, availability),
+                statistics(historyIndex, allowances, availability),
                 availability.faults(historyIndex.endNs()),
                 availability.windows(),
                 timeline,
@@ -55,7 +55,8 @@ public final class HistoryChecker {
         List<Checker> checkers = checkers(masked);
         Replay.run(whole.rollbacks().masked(history, new Coverage()), checkers, masked.steps());
         List<Verdict> verdicts = IntStream.range(0, checkers.size())
-                .mapToObj(i -> RollbackPeriods.CHECKED_THROUGHOUT.contains(strict.get(i).anomaly())
+                .mapToObj(i -> RollbackPeriods.CHECKED_THROUGHOUT.contains(
+                                strict.get(i).anomaly())
                         ? strict.get(i)
                         : checkers.get(i).verdict())
                 .toList();
@@ -71,9 +72,9 @@ public final class HistoryChecker {
         return List.of(
                 new LostWrite(historyIndex),
                 new Unseen(historyIndex),
- new LostLeaderWrite(historyIndex),
+                new LostLeaderWrite(historyIndex),
                 new Unread(historyIndex),
- new Duplicate(historyIndex),
+                new Duplicate(historyIndex),
                 new InconsistentOffsets(historyIndex),
                 new RefusedWriteSeen(historyIndex),
                 new InventedRecord(historyIndex),
@@ -119,8 +120,7 @@ public final class HistoryChecker {
         return voidReasons.isEmpty() ? CheckResult.Outcome.PASSED : CheckResult.Outcome.VOID;
     }
 
-    private static RunStatistics statistics(
-            HistoryIndex historyIndex, Coverage allowances, Availability availability) {
+    private static RunStatistics statistics(HistoryIndex historyIndex, Coverage allowances, Availability availability) {
         Records records = historyIndex.records();
         long acknowledged = 0;
         long rejected = 0;
@@ -140,7 +140,7 @@ public final class HistoryChecker {
                 historyIndex.faultsByName(),
                 historyIndex.elections().count(),
                 allowances.get(Allowance.LOST_WITH_LEADER),
- allowances.get(Allowance.DUPLICATE_WITHOUT_IDEMPOTENCE),
+                allowances.get(Allowance.DUPLICATE_WITHOUT_IDEMPOTENCE),
                 historyIndex.transactions().outcomes(),
                 availability.acknowledged());
     }

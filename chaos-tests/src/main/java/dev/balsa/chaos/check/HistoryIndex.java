@@ -118,7 +118,8 @@ final class HistoryIndex {
     private void invoked(HistoryLine line, Operation operation) throws HistoryFormatException {
         transactions.invoked(line, operation);
         expiries.invoked(operation);
-        rollbacks.onInvoked(line.number(), operation.process(), firstLineOfProcess.getOrDefault(operation.process(), 0L));
+        rollbacks.onInvoked(
+                line.number(), operation.process(), firstLineOfProcess.getOrDefault(operation.process(), 0L));
         if (operation.request() instanceof Request.Send send) {
             int partition = number(send.partition());
             Transaction transaction = transactions.find(send.transaction());
@@ -153,7 +154,7 @@ final class HistoryIndex {
         }
         lastAcknowledgedLine = line.number();
         log(send.partition()).acknowledged();
-        
+
         for (int i = 0; i < send.values().length; i++) {
             records.acknowledged(records.ofValue(send.values()[i]), line.number(), sent, i);
         }
@@ -193,7 +194,7 @@ final class HistoryIndex {
     private void fault(HistoryLine line, HistoryEvent.Fault fault) {
         dataLossFaults.add(line.number(), fault);
         rollbacks.add(line.number(), fault);
-        
+
         if (fault.phase() == FaultPhase.BEGIN) {
             faultCount++;
             injectedFaults.add(fault.id());

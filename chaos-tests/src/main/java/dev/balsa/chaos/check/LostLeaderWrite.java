@@ -6,13 +6,10 @@ import dev.balsa.chaos.history.AckLevel;
 /** Detects an acks=1 record missing from the final read, although the leader neither changed nor lost data. */
 final class LostLeaderWrite implements Checker {
     private final HistoryIndex historyIndex;
-    
 
     LostLeaderWrite(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
-
-    
 
     @Override
     public Verdict verdict() {

@@ -118,7 +118,9 @@ final class OffsetRegress implements Checker {
             findings.countCheck();
             if (offset < floor.offset()
                     && operation.request() instanceof Request.Committed committed
-                    && historyIndex.expiries().allowsOffset(committed.group(), partition, floor.offset(), offset, line)) {
+                    && historyIndex
+                            .expiries()
+                            .allowsOffset(committed.group(), partition, floor.offset(), offset, line)) {
                 state.forget();
             } else if (offset < floor.offset()) {
                 findings.add(

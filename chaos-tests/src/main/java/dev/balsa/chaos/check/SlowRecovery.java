@@ -38,7 +38,10 @@ final class SlowRecovery implements Checker {
 
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Fault fault && FaultKind.ofText(fault.name()).filter(FaultKind::crashesClients).isPresent()) {
+        if (event instanceof HistoryEvent.Fault fault
+                && FaultKind.ofText(fault.name())
+                        .filter(FaultKind::crashesClients)
+                        .isPresent()) {
             possiblyAbandoned.addAll(inFlight.keySet());
         } else if (event instanceof HistoryEvent.PhaseBegan(Phase phase) && phase == Phase.HEALED) {
             healed = line;

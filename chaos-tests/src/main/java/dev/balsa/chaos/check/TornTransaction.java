@@ -78,7 +78,9 @@ final class TornTransaction implements Checker {
             findings.countCheck();
             long offset = read.offsets().getOrDefault(partition, Response.NONE);
             if (offset < floor.offset()
-                    && !historyIndex.expiries().allowsOffset(request.group(), partition, floor.offset(), offset, line)) {
+                    && !historyIndex
+                            .expiries()
+                            .allowsOffset(request.group(), partition, floor.offset(), offset, line)) {
                 report(
                         floor.transaction(),
                         "with offset " + floor.offset() + " of " + partition + ", but " + request.group() + " has "
@@ -142,7 +144,11 @@ final class TornTransaction implements Checker {
 
     private void report(Transaction transaction, String what, long line, long otherLine) {
         if (reported.add(transaction.number())
- && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, historyIndex.rollbacks().mayHaveTorn(transaction))) {
+                && !historyIndex
+                        .allowances()
+                        .allows(
+                                Allowance.TORN_BY_ROLLBACK,
+                                historyIndex.rollbacks().mayHaveTorn(transaction))) {
             findings.add(transaction + " committed " + what, transaction.committedLine(), line, otherLine);
         }
     }

@@ -21,7 +21,10 @@ final class UnreportedLoss implements Checker {
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.HealthChecked health && health.reportsDivergence()) {
-            historyIndex.rollbacks().overlapping(line.number(), line.number()).ifPresent(period -> reportedRollbacks.add(period.firstLine()));
+            historyIndex
+                    .rollbacks()
+                    .overlapping(line.number(), line.number())
+                    .ifPresent(period -> reportedRollbacks.add(period.firstLine()));
         }
     }
 
@@ -34,12 +37,18 @@ final class UnreportedLoss implements Checker {
             if (!log.isDrained() || !LostWrite.isAckedAsCommitted(records, record) || records.isInFinalRead(record)) {
                 continue;
             }
-            RollbackPeriods.Period rollback = historyIndex.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record)).orElse(null);
-            if (rollback == null || historyIndex.allowances().allows(Allowance.LOST_IN_RECOVERY, !rollback.isUnwitnessed())) {
+            RollbackPeriods.Period rollback = historyIndex
+                    .rollbacks()
+                    .overlapping(records.invokedLine(record), records.completedLine(record))
+                    .orElse(null);
+            if (rollback == null
+                    || historyIndex.allowances().allows(Allowance.LOST_IN_RECOVERY, !rollback.isUnwitnessed())) {
                 continue;
             }
             findings.countCheck();
-            if (!historyIndex.allowances().allows(Allowance.LOST_IN_ROLLBACK, reportedRollbacks.contains(rollback.firstLine()))) {
+            if (!historyIndex
+                    .allowances()
+                    .allows(Allowance.LOST_IN_ROLLBACK, reportedRollbacks.contains(rollback.firstLine()))) {
                 findings.add(
                         "value " + records.value(record) + " of " + log.name()
                                 + " was lost in a rollback, and no health check reported a divergence",

@@ -75,26 +75,45 @@ final class ClusterSimulator {
         });
         double seconds = (System.nanoTime() - startedNanos) / 1e9;
         printCounts(summary);
-        terminal.line(String.format(Locale.ROOT, "%s; %.0f s simulated in %.1f s", summary, summary.simulatedMs() / 1e3, seconds));
-        boolean isVoid = options.drawsOthers() && seeds >= minSeedsForAllCheckers && !summary.unchecked().isEmpty();
+        terminal.line(String.format(
+                Locale.ROOT, "%s; %.0f s simulated in %.1f s", summary, summary.simulatedMs() / 1e3, seconds));
+        boolean isVoid = options.drawsOthers()
+                && seeds >= minSeedsForAllCheckers
+                && !summary.unchecked().isEmpty();
         if (!summary.unchecked().isEmpty()) {
             terminal.line("nothing to check for: " + String.join(", ", summary.unchecked()));
         }
         if (isVoid) {
-            terminal.line("The batch fails, because these checkers prove nothing. Run more seeds, or repair the workload that feeds them.");
+            terminal.line(
+                    "The batch fails, because these checkers prove nothing. Run more seeds, or repair the workload that feeds them.");
         }
         if (!summary.unreached().isEmpty()) {
             terminal.line("never reached: " + String.join(", ", summary.unreached()));
-            if (options.drawsOthers() && seeds >= BatchSummary.SEEDS_FOR_ALL_BRANCHES && !summary.hasReachedRequiredBranches()) {
-                terminal.line("The batch fails, because these branches are untested. Repair the fault or workload that leads there.");
+            if (options.drawsOthers()
+                    && seeds >= BatchSummary.SEEDS_FOR_ALL_BRANCHES
+                    && !summary.hasReachedRequiredBranches()) {
+                terminal.line(
+                        "The batch fails, because these branches are untested. Repair the fault or workload that leads there.");
                 isVoid = true;
             }
         }
         Optional<SimulatedResult> failing = summary.firstFailure();
         boolean passed = failing.isEmpty() && !isVoid;
         terminal.result(Json.object(
-                Json.of("checkers", summary.checkers(), "branches", summary.branches(), "allowances", counts(summary, Allowance.values())),
-                new SimulationReport.Totals(passed, summary.seeds(), summary.failed(), summary.simulatedMs(), summary.faults(), failing.map(SimulatedResult::seed).orElse(null))));
+                Json.of(
+                        "checkers",
+                        summary.checkers(),
+                        "branches",
+                        summary.branches(),
+                        "allowances",
+                        counts(summary, Allowance.values())),
+                new SimulationReport.Totals(
+                        passed,
+                        summary.seeds(),
+                        summary.failed(),
+                        summary.simulatedMs(),
+                        summary.faults(),
+                        failing.map(SimulatedResult::seed).orElse(null))));
         failing.ifPresent(this::explain);
         return passed ? ExitCode.OK : ExitCode.FAILED;
     }
@@ -123,7 +142,9 @@ final class ClusterSimulator {
 
     private static Map<String, Long> counts(BatchSummary summary, Counter[] counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
-        Arrays.stream(counters).forEach(counter -> counts.put(counter.text(), summary.coverage().get(counter)));
+        Arrays.stream(counters)
+                .forEach(
+                        counter -> counts.put(counter.text(), summary.coverage().get(counter)));
         return counts;
     }
 

@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --replay 17 --nodes 5 --verbose",
             "  balsa simulate --cluster --seeds 500",
             "  balsa simulate --cluster --load lossy-recovery,transactions --seeds 100",
- "  balsa simulate --cluster --load compaction,high-rate --only",
+            "  balsa simulate --cluster --load compaction,high-rate --only",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
@@ -58,10 +58,12 @@ final class SimulateCommand implements Callable<Integer> {
             names = "--seeds",
             paramLabel = "N",
             defaultValue = "100",
-            description = "Number of seeds (default: ${DEFAULT-VALUE}). A run of " + RunSummary.SEEDS_FOR_ALL_RARE_STATES
-                    + " or more fails unless it reaches every rare state. With --cluster, a random mix of "
-                    + BatchSummary.SEEDS_FOR_ALL_CHECKERS + " or more fails if a checker had nothing to check, and one of "
-                    + BatchSummary.SEEDS_FOR_ALL_BRANCHES + " or more unless it reaches the rare branches.")
+            description =
+                    "Number of seeds (default: ${DEFAULT-VALUE}). A run of " + RunSummary.SEEDS_FOR_ALL_RARE_STATES
+                            + " or more fails unless it reaches every rare state. With --cluster, a random mix of "
+                            + BatchSummary.SEEDS_FOR_ALL_CHECKERS
+                            + " or more fails if a checker had nothing to check, and one of "
+                            + BatchSummary.SEEDS_FOR_ALL_BRANCHES + " or more unless it reaches the rare branches.")
     private int seeds;
 
     @Option(
@@ -135,7 +137,7 @@ final class SimulateCommand implements Callable<Integer> {
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
         require(faults == null || replayed != null, "--faults needs --replay");
         require(wholeClusters || load.isEmpty(), "--load needs --cluster");
- require(!only || !load.isEmpty(), "--only needs --load");
+        require(!only || !load.isEmpty(), "--only needs --load");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
         return faults == null ? options : options.withOnlyFaults(ids(faults));
@@ -189,10 +191,15 @@ final class SimulateCommand implements Callable<Integer> {
 
     private SimulatedOptions clusterOptions() {
         Set<Feature> features = load.stream()
-                .map(name -> Feature.ofText(name).orElseThrow(() -> usage("--load has no feature " + name + "; choose from " + String.join(", ", new FeatureNames()))))
+                .map(name -> Feature.ofText(name)
+                        .orElseThrow(() -> usage("--load has no feature " + name + "; choose from "
+                                + String.join(", ", new FeatureNames()))))
                 .collect(Collectors.toSet());
         for (Feature feature : features) {
-            require(feature.appliesTo(features), "--load " + feature.text() + " also needs " + (feature == Feature.CLUSTER_RESTORE ? "backups" : "tiering or backups"));
+            require(
+                    feature.appliesTo(features),
+                    "--load " + feature.text() + " also needs "
+                            + (feature == Feature.CLUSTER_RESTORE ? "backups" : "tiering or backups"));
         }
         return new SimulatedOptions(nodes, features, !only, null, null);
     }

@@ -100,17 +100,17 @@ final class VerifyCommand implements Callable<Integer> {
         String name = "balsa-verify-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
         Path history = directory.resolve(HistoryReporter.FILE);
         VerifyRun run = new VerifyRun(
-                        new VerifyOptions(
-                                client,
-                                name,
-                                chosenSeed,
-                                seconds,
-                                PARTITIONS,
-                                rate,
-                                kinds,
-                                !noFaults,
-                                replay(client, chosenSeed)),
-                        terminal::progress);
+                new VerifyOptions(
+                        client,
+                        name,
+                        chosenSeed,
+                        seconds,
+                        PARTITIONS,
+                        rate,
+                        kinds,
+                        !noFaults,
+                        replay(client, chosenSeed)),
+                terminal::progress);
         try {
             run.run(history);
         } catch (IOException e) {

@@ -57,7 +57,8 @@ public enum Allowance implements Counter {
     ATTEMPT_LOST_WITH_SESSION("a lost share session or response uses up an attempt that no consumer has seen"),
 
     /** Without key order, a lock of a share session ends with its connection or its leader. */
-    UNLOCKED_WITH_SESSION("the locks of a share session end when its connection is lost or the partition's leader changes"),
+    UNLOCKED_WITH_SESSION(
+            "the locks of a share session end when its connection is lost or the partition's leader changes"),
 
     /** The locks and skipped counts of records that a client library has prefetched are not checked. */
     UNLOCKED_BY_LIBRARY("A client library may release records that it has prefetched"),

@@ -235,7 +235,8 @@ public final class BrokerHost implements AutoCloseable {
         }
         String problem;
         if (current.hasFailed) {
-            problem = "exited with code " + current.process.exitValue() + (current.hasStarted() ? "" : " during startup");
+            problem =
+                    "exited with code " + current.process.exitValue() + (current.hasStarted() ? "" : " during startup");
         } else if (current.isRunning() && current.isOverdue() && !current.hasStarted()) {
             problem = "has not started within " + LabCluster.START_TIMEOUT.toMinutes() + " minutes";
         } else {

@@ -73,11 +73,7 @@ public final class Nemesis implements AutoCloseable {
      * @param admins creates admin clients with short timeouts
      */
     public Nemesis(
-            List<Integer> brokers,
-            Supplier<BalsaAdmin> admins,
-            Injection injection,
-            HistoryWriter history,
-            Load load) {
+            List<Integer> brokers, Supplier<BalsaAdmin> admins, Injection injection, HistoryWriter history, Load load) {
         this.targets = new Targets(brokers, admins);
         this.injection = injection;
         this.history = history;
@@ -170,7 +166,8 @@ public final class Nemesis implements AutoCloseable {
             switch (one.state()) {
                 case SUCCESS -> injected += one.resultNow() ? 1 : 0;
                 case FAILED ->
-                    throw new IOException("a fault could not be carried out: " + one.exceptionNow(), one.exceptionNow());
+                    throw new IOException(
+                            "a fault could not be carried out: " + one.exceptionNow(), one.exceptionNow());
                 case RUNNING, CANCELLED -> {}
             }
         }

@@ -147,7 +147,7 @@ public enum FaultKind {
     public boolean isExclusive() {
         return scope == Scope.EXCLUSIVE
                 || this == WIPE_TWO_DISKS
- || this == WIPE_WHILE_LAGGING
+                || this == WIPE_WHILE_LAGGING
                 || this == RESTORE_WHILE_LAGGING
                 || this == RESTORE_WITHOUT_WITNESS;
     }

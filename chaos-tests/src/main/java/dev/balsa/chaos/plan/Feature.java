@@ -89,7 +89,9 @@ public enum Feature {
     }
 
     public static Optional<Feature> ofText(String text) {
-        return Arrays.stream(values()).filter(feature -> feature.text().equals(text)).findFirst();
+        return Arrays.stream(values())
+                .filter(feature -> feature.text().equals(text))
+                .findFirst();
     }
 
     /** Whether the features that this one needs are among these. */

@@ -144,7 +144,8 @@ public final class OperatorScript {
         Set<Integer> affected = new TreeSet<>();
         for (Step step : steps) {
             if (step instanceof OnBroker(Action action, int broker)
-                    && !Set.of(Action.KILL, Action.START, Action.CUT_OFF, Action.RECONNECT).contains(action)) {
+                    && !Set.of(Action.KILL, Action.START, Action.CUT_OFF, Action.RECONNECT)
+                            .contains(action)) {
                 affected.add(broker);
             } else if (step instanceof Configure configure) {
                 affected.add(configure.broker());

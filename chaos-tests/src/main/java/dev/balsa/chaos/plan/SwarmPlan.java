@@ -57,7 +57,11 @@ public final class SwarmPlan {
             }
             case FORCED_RECOVERY -> addDrawn(anyTimeMs(), FaultKind.WIPE_TWO_DISKS);
             case LOSSY_RECOVERY ->
-                add(anyTimeMs(), random.between(1_000, 3_000), Fault.of(FaultKind.WIPE_WHILE_LAGGING), generator.single());
+                add(
+                        anyTimeMs(),
+                        random.between(1_000, 3_000),
+                        Fault.of(FaultKind.WIPE_WHILE_LAGGING),
+                        generator.single());
             case UNWITNESSED_ROLLBACK -> addDrawn(anyTimeMs(), FaultKind.RESTORE_WITHOUT_WITNESS);
             case CLOCK_JUMPS -> addClockJumps();
             case STRAY_COPY ->
@@ -70,10 +74,12 @@ public final class SwarmPlan {
             case CORRUPTION -> {
                 for (int left = random.between(1, 2); left > 0; left--) {
                     // Late, so that there are closed segments and compacted files.
-                    addDrawn(durationMs / 5 + anyTimeMs(), random.chance(0.7) ? FaultKind.BIT_FLIP : FaultKind.TRUNCATE);
+                    addDrawn(
+                            durationMs / 5 + anyTimeMs(), random.chance(0.7) ? FaultKind.BIT_FLIP : FaultKind.TRUNCATE);
                 }
             }
-            case STORE_HANGS -> addStoreFault(FaultKind.STORE_HANG, random.chance(0.6) ? new Target.All() : generator.single());
+            case STORE_HANGS ->
+                addStoreFault(FaultKind.STORE_HANG, random.chance(0.6) ? new Target.All() : generator.single());
             case OBJECT_CORRUPTION -> addStoreFault(FaultKind.OBJECT_CORRUPTION, new Target.All());
             default -> {}
         }
@@ -119,7 +125,11 @@ public final class SwarmPlan {
 
     private void addStoreFault(FaultKind kind, Target target) {
         long lengthMs = random.between(3_000, 7_000);
-        add(random.between(0, durationMs - lengthMs), lengthMs, Fault.of(kind, random.pick(List.of(10, 30, 100))), target);
+        add(
+                random.between(0, durationMs - lengthMs),
+                lengthMs,
+                Fault.of(kind, random.pick(List.of(10, 30, 100))),
+                target);
     }
 
     private void addInTurn(long minMs, long maxMs, Supplier<Fault> fault) {

@@ -126,8 +126,8 @@ public final class VerifyRun {
                 if (plan == null) {
                     PlanTime.elapse(options.faultsMs());
                 } else {
-                    Nemesis nemesis = new Nemesis(
-                            api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
+                    Nemesis nemesis =
+                            new Nemesis(api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
                     phases.faults(nemesis, plan, () -> false, () -> {});
                 }
                 // The cluster has to be only as healthy as it was before the run.

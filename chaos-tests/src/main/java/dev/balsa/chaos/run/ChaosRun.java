@@ -117,7 +117,8 @@ public final class ChaosRun {
                         options.sendsPerSecond())) {
             Plan plan = options.plan();
             // A drifting clock jumps back when it is healed.
-            if (!Collections.disjoint(PlanGenerator.kindsOf(plan), Set.of(FaultKind.CLOCK_JUMP, FaultKind.CLOCK_DRIFT))) {
+            if (!Collections.disjoint(
+                    PlanGenerator.kindsOf(plan), Set.of(FaultKind.CLOCK_JUMP, FaultKind.CLOCK_DRIFT))) {
                 load.expectClockJumps();
             }
             Phases phases = new Phases(history, load, progress);

@@ -23,13 +23,9 @@ final class ArchiveAdmin extends ScriptedClient {
     private final dev.balsa.proto.v1.TopicPartition target;
     private long logStart;
     private boolean isFinishing;
- private boolean isFinished;
+    private boolean isFinished;
 
-    ArchiveAdmin(
-            ClientProcess process,
-            WorkloadContext context,
-            RetentionOracle oracle,
-            Map<String, String> configs) {
+    ArchiveAdmin(ClientProcess process, WorkloadContext context, RetentionOracle oracle, Map<String, String> configs) {
         super(process, context);
         this.oracle = oracle;
         this.configs = configs;
@@ -39,13 +35,11 @@ final class ArchiveAdmin extends ScriptedClient {
                 .build();
         if (context.rollbacks().hasBegun()) {
             // Its predecessor may have left tiering off.
- switchOn(this::next);
+            switchOn(this::next);
         } else {
             next();
         }
     }
-
-    
 
     /** Stops once tiering is on. */
     void finish() {
@@ -53,15 +47,15 @@ final class ArchiveAdmin extends ScriptedClient {
     }
 
     boolean isFinished() {
- return isFinished;
- }
+        return isFinished;
+    }
 
- private void next() {
+    private void next() {
         pause(random.between(1, 2_000), () -> {
             int choice = random.between(0, 9);
             if (isFinishing) {
- isFinished = true;
- rest();
+                isFinished = true;
+                rest();
             } else if (choice < 2) {
                 trim(random.between(0, oracle.endOffset()));
             } else if (choice == 2) {
@@ -98,8 +92,11 @@ final class ArchiveAdmin extends ScriptedClient {
         ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
             if (response.getOffsets(0).hasOffset()) {
                 long found = response.getOffsets(0).getOffset();
-                if (found >= 0 && found < logStart && !coverage.allows(Allowance.RETURNED_RECORDS, context.rollbacks().isActive())) {
- throw Invariant.RETENTION.violation( "A lookup by time found the deleted offset " + found);
+                if (found >= 0
+                        && found < logStart
+                        && !coverage.allows(
+                                Allowance.RETURNED_RECORDS, context.rollbacks().isActive())) {
+                    throw Invariant.RETENTION.violation("A lookup by time found the deleted offset " + found);
                 }
                 oracle.onRead(0, found < 0 ? endOffset : found, Map.of());
                 next();

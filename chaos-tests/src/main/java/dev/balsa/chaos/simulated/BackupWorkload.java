@@ -48,8 +48,10 @@ final class BackupWorkload implements Workload {
     }
 
     private void onImage(MetadataImage image) {
-        image.backups().running().ifPresent(job -> settings.computeIfAbsent(job.getJob().getBackupId(), _ -> new HashSet<>())
-                .add(Settings.of(image)));
+        image.backups()
+                .running()
+                .ifPresent(job -> settings.computeIfAbsent(job.getJob().getBackupId(), _ -> new HashSet<>())
+                        .add(Settings.of(image)));
         image.backups().damaged().forEach(object -> load.onMarkedDamaged(object.getKey()));
     }
 
@@ -86,10 +88,13 @@ final class BackupWorkload implements Workload {
         if (!cluster.has(Feature.CLUSTER_RESTORE)) {
             return;
         }
-        String backupId = cluster.world().random("restored-backup").pick(operator().backupIds());
-        Settings restored = Settings.of(new RestoredCluster(cluster.context(), cluster.machines().getFirst(), load).restore(backupId, queues));
+        String backupId =
+                cluster.world().random("restored-backup").pick(operator().backupIds());
+        Settings restored = Settings.of(
+                new RestoredCluster(cluster.context(), cluster.machines().getFirst(), load).restore(backupId, queues));
         if (!settings.getOrDefault(backupId, Set.of()).contains(restored)) {
-            throw Invariant.CLUSTER_RESTORE.violation("The restore has " + restored + ", not one of " + settings.get(backupId));
+            throw Invariant.CLUSTER_RESTORE.violation(
+                    "The restore has " + restored + ", not one of " + settings.get(backupId));
         }
     }
 }

@@ -26,7 +26,8 @@ public final class BatchSummary {
     public static final int SEEDS_FOR_ALL_BRANCHES = 250;
 
     /** Too few seeds reach these branches for a batch to require them. A scripted scenario asserts each. */
-    private static final List<String> SCRIPTED_BRANCHES = List.of(new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text());
+    private static final List<String> SCRIPTED_BRANCHES =
+            List.of(new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text());
 
     /** @param seeds the number of seeds that gave the checker something to check */
     public record Checked(long checks, int seeds) {}
@@ -50,7 +51,8 @@ public final class BatchSummary {
      *
      * @param onResult receives each result in seed order, on the calling thread
      */
-    public static BatchSummary run(long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
+    public static BatchSummary run(
+            long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
             throws InterruptedException {
         BatchSummary summary = new BatchSummary();
         Seeds.run(from, seeds, threads, seed -> SimulatedRun.run(seed, options), result -> {
@@ -74,11 +76,14 @@ public final class BatchSummary {
             firstFailure = result;
         }
         for (Verdict verdict : result.checkResult().verdicts()) {
-            add(checkers, verdict.anomaly().text(), switch (verdict) {
-                case Verdict.Absent absent -> absent.checked();
-                case Verdict.Found found -> found.checked();
-                case Verdict.NotChecked _ -> 0;
-            });
+            add(
+                    checkers,
+                    verdict.anomaly().text(),
+                    switch (verdict) {
+                        case Verdict.Absent absent -> absent.checked();
+                        case Verdict.Found found -> found.checked();
+                        case Verdict.NotChecked _ -> 0;
+                    });
         }
         for (Invariant invariant : Invariant.values()) {
             add(checkers, invariant.text(), result.coverage().get(invariant));
@@ -90,7 +95,10 @@ public final class BatchSummary {
     }
 
     private static void add(Map<String, Checked> totals, String name, long checks) {
-        totals.merge(name, new Checked(checks, checks > 0 ? 1 : 0), (sum, more) -> new Checked(sum.checks() + more.checks(), sum.seeds() + more.seeds()));
+        totals.merge(
+                name,
+                new Checked(checks, checks > 0 ? 1 : 0),
+                (sum, more) -> new Checked(sum.checks() + more.checks(), sum.seeds() + more.seeds()));
     }
 
     /** Returns the history's checkers and then the invariants, by name. */
@@ -119,7 +127,10 @@ public final class BatchSummary {
     }
 
     private static List<String> namesWithZero(Map<String, Checked> totals) {
-        return totals.entrySet().stream().filter(total -> total.getValue().checks() == 0).map(Map.Entry::getKey).toList();
+        return totals.entrySet().stream()
+                .filter(total -> total.getValue().checks() == 0)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     public Coverage coverage() {
@@ -149,6 +160,14 @@ public final class BatchSummary {
 
     @Override
     public String toString() {
-        return String.format(Locale.ROOT, "%d seeds, %d violations, %,d records acknowledged, %,d returned, %,d faults, %s", seeds, failed, acknowledged, returned, faults, transactions);
+        return String.format(
+                Locale.ROOT,
+                "%d seeds, %d violations, %,d records acknowledged, %,d returned, %,d faults, %s",
+                seeds,
+                failed,
+                acknowledged,
+                returned,
+                faults,
+                transactions);
     }
 }

@@ -22,8 +22,8 @@ record BrokerChecks(SimulatedCluster cluster) implements Workload {
             SecurityImage other = byVersion.putIfAbsent(image.version(), image.security());
             cluster.world().coverage().count(Invariant.SECURITY, other == null ? 0 : 1);
             if (other != null && !other.equals(image.security())) {
-                throw Invariant.SECURITY.violation("At index " + image.version() + ", broker " + machine.id() + " has " + image.security()
-                                + " and another has " + other);
+                throw Invariant.SECURITY.violation("At index " + image.version() + ", broker " + machine.id() + " has "
+                        + image.security() + " and another has " + other);
             }
         }
     }

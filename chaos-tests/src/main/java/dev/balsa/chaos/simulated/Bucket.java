@@ -87,7 +87,8 @@ final class Bucket {
     /** Returns the corrupt objects of each backup that has any, by the key of its manifest. */
     SortedMap<String, List<String>> corruptBackups() {
         SortedMap<String, List<String>> backups = new TreeMap<>();
-        manifests.forEach((manifest, keys) -> backups.put(manifest, keys.stream().filter(this::isCorrupt).sorted().toList()));
+        manifests.forEach((manifest, keys) -> backups.put(
+                manifest, keys.stream().filter(this::isCorrupt).sorted().toList()));
         backups.values().removeIf(List::isEmpty);
         return backups;
     }
@@ -103,10 +104,10 @@ final class Bucket {
     }
 
     Set<String> deletedKeys() {
- return Collections.unmodifiableSet(deleted);
- }
+        return Collections.unmodifiableSet(deleted);
+    }
 
- boolean isInBackup(String key) {
+    boolean isInBackup(String key) {
         return manifests.values().stream().anyMatch(named -> named.contains(key));
     }
 
@@ -116,7 +117,7 @@ final class Bucket {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
         } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsCorruption) {
             manifests.put(key, verify(key));
- coverage.count(Invariant.BACKUP_OBJECTS);
+            coverage.count(Invariant.BACKUP_OBJECTS);
         }
     }
 
@@ -139,7 +140,7 @@ final class Bucket {
                 keys.add(object.getKey());
             }
         } catch (IOException e) {
-            throw Invariant.BACKUP_OBJECTS.violation( manifest + " was written, but " + e.getMessage(), e);
+            throw Invariant.BACKUP_OBJECTS.violation(manifest + " was written, but " + e.getMessage(), e);
         }
         return keys;
     }
@@ -148,7 +149,7 @@ final class Bucket {
         deleted.add(key);
         manifests.remove(key);
         if (isInBackup(key)) {
-            throw Invariant.BACKUP_OBJECTS.violation( key + " was deleted, although a backup needs it");
+            throw Invariant.BACKUP_OBJECTS.violation(key + " was deleted, although a backup needs it");
         }
         objects.lose(key);
         corrupted.lose(key);

@@ -20,26 +20,35 @@ import java.util.UUID;
 
 /** Waits until the bucket holds only what topics and backups need, and the disks hold no closed tiered segment. */
 final class BucketAudit extends ScriptedClient {
-    
 
     private final Bucket bucket;
     private final List<SimulatedMachine> machines;
     private final Set<UUID> rolledBackTopics;
- private String surplus = "";
+    private String surplus = "";
     private boolean isDone;
 
-    BucketAudit(ClientProcess process, WorkloadContext context, Bucket bucket, List<SimulatedMachine> machines, Set<UUID> rolledBackTopics) {
- super(process, context);
+    BucketAudit(
+            ClientProcess process,
+            WorkloadContext context,
+            Bucket bucket,
+            List<SimulatedMachine> machines,
+            Set<UUID> rolledBackTopics) {
+        super(process, context);
         this.bucket = bucket;
         this.machines = machines;
- this.rolledBackTopics = rolledBackTopics;
+        this.rolledBackTopics = rolledBackTopics;
         pause(1, this::audit);
     }
 
     /** Follows the warning that health gives after a rollback has lost the latest ownership epoch. */
     private void takeOverIfAsked() {
-        ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), health -> StoreTakeover.askedFor(health, context)
-                .ifPresentOrElse(request -> ask(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> audit()), this::audit));
+        ask(
+                ClusterServiceGrpc.getGetClusterMethod(),
+                GetClusterRequest.getDefaultInstance(),
+                health -> StoreTakeover.askedFor(health, context)
+                        .ifPresentOrElse(
+                                request -> ask(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> audit()),
+                                this::audit));
     }
 
     boolean isDone() {
@@ -73,7 +82,8 @@ final class BucketAudit extends ScriptedClient {
                 bucket.objects().contents("").keySet().stream()
                         .filter(key -> !key.contains("/markers/") && !bucket.isInBackup(key))
                         .filter(key -> !isInLog(key, image, response.getOffsetsList()))
- .filter(key -> !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
+                        .filter(key ->
+                                !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
                         .forEach(key -> problems.add("nothing needs " + key));
                 isDone = problems.isEmpty();
                 surplus = String.join(", ", problems.stream().limit(4).toList());
@@ -84,7 +94,9 @@ final class BucketAudit extends ScriptedClient {
 
     private boolean isOfLostTopic(String key, MetadataImage image) {
         return rolledBackTopics.stream()
-                .anyMatch(id -> key.contains(id.toString()) && image.topic(id) == null && !image.tieredTopics().contains(id));
+                .anyMatch(id -> key.contains(id.toString())
+                        && image.topic(id) == null
+                        && !image.tieredTopics().contains(id));
     }
 
     private static boolean deletesLocally(Map<String, String> configs) {
@@ -100,9 +112,13 @@ final class BucketAudit extends ScriptedClient {
     }
 
     private static boolean isInLog(String key, MetadataImage image, List<ListedOffset> logStarts) {
-        return SegmentObject.of(key, image).stream().anyMatch(object -> logStarts.stream()
-                .anyMatch(start -> start.getTarget().getTopic().equals(object.partition().topic())
-                        && start.getTarget().getPartition() == object.partition().partition()
-                        && start.getOffset() < object.nextOffset()));
+        return SegmentObject.of(key, image).stream()
+                .anyMatch(object -> logStarts.stream()
+                        .anyMatch(start -> start.getTarget()
+                                        .getTopic()
+                                        .equals(object.partition().topic())
+                                && start.getTarget().getPartition()
+                                        == object.partition().partition()
+                                && start.getOffset() < object.nextOffset()));
     }
 }

@@ -17,8 +17,8 @@ final class ClassicGroupOracle {
     private record Generation(String leader, Set<String> members) {}
 
     private final Rollbacks rollbacks;
- private final Coverage coverage;
- private final Map<Long, Generation> generations = new HashMap<>();
+    private final Coverage coverage;
+    private final Map<Long, Generation> generations = new HashMap<>();
     private final Map<Long, String> assignments = new HashMap<>();
     private long latestGeneration;
     private @Nullable String violation;
@@ -36,9 +36,9 @@ final class ClassicGroupOracle {
     /** @param members instance ids for static members, whose member ids change within a generation */
     void onJoined(long generation, String leader, Set<String> members) {
         if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
- return;
- }
- latestGeneration = Math.max(latestGeneration, generation);
+            return;
+        }
+        latestGeneration = Math.max(latestGeneration, generation);
         Generation seen = new Generation(leader, members);
         Generation known = generations.computeIfAbsent(generation, _ -> seen);
         check(known.equals(seen), "generation " + generation + " is both " + known + " and " + seen);
@@ -47,9 +47,9 @@ final class ClassicGroupOracle {
     /** @param assignment identifies the leader's sync request from which the member's share came */
     void onSynced(long generation, String assignment) {
         if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
- return;
- }
- String known = assignments.computeIfAbsent(generation, _ -> assignment);
+            return;
+        }
+        String known = assignments.computeIfAbsent(generation, _ -> assignment);
         check(
                 known.equals(assignment) && assignment.startsWith(generation + "/"),
                 "members of generation " + generation + " received the assignments '" + known + "' and '" + assignment
@@ -66,7 +66,7 @@ final class ClassicGroupOracle {
 
     private void check(boolean holds, String message) {
         coverage.count(Invariant.CLASSIC_GROUP);
- if (!holds && violation == null) {
+        if (!holds && violation == null) {
             violation = message;
         }
     }
@@ -74,7 +74,7 @@ final class ClassicGroupOracle {
     /** Reports the first violation. Called late, so that the history has its final read. */
     void verify() {
         if (violation != null) {
-            throw Invariant.CLASSIC_GROUP.violation( violation);
+            throw Invariant.CLASSIC_GROUP.violation(violation);
         }
     }
 }

@@ -12,9 +12,11 @@ final class ClassicGroupWorkload implements Workload {
 
     ClassicGroupWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
-        this.oracle = new ClassicGroupOracle(cluster.main().rollbacks(), cluster.world().coverage());
+        this.oracle = new ClassicGroupOracle(
+                cluster.main().rollbacks(), cluster.world().coverage());
         for (String instanceId : List.of("", "", "static")) {
-            members.add(new ClassicGroupClient(cluster.context(), cluster.machines(), oracle, members.size(), instanceId));
+            members.add(
+                    new ClassicGroupClient(cluster.context(), cluster.machines(), oracle, members.size(), instanceId));
         }
     }
 
@@ -30,7 +32,11 @@ final class ClassicGroupWorkload implements Workload {
 
     @Override
     public void stop() {
-        cluster.waiter().until(Invariant.CLASSIC_GROUP, () -> members.stream().allMatch(ClassicGroupClient::isStable), () -> "the classic group is not stable");
+        cluster.waiter()
+                .until(
+                        Invariant.CLASSIC_GROUP,
+                        () -> members.stream().allMatch(ClassicGroupClient::isStable),
+                        () -> "the classic group is not stable");
         members.forEach(ClassicGroupClient::stop);
     }
 

@@ -20,7 +20,8 @@ final class Clients {
     }
 
     /** Starts a client that pauses for a time in this range before each turn. Returns its current incarnation. */
-    <C extends RawClient> Supplier<C> start(Function<? super SimulatedClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
+    <C extends RawClient> Supplier<C> start(
+            Function<? super SimulatedClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
         Slot<C> slot = new Slot<>(factory, minPauseMs, maxPauseMs);
         slots.add(slot);
         slot.start();

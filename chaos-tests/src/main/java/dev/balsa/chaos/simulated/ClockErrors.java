@@ -26,7 +26,10 @@ final class ClockErrors {
      * count as a majority even at different times, since nodes keep their readings and the controllers may change.
      */
     void onChange() {
-        machines.stream().filter(SimulatedMachine::hasWrongClock).filter(_ -> !jumped.isEmpty()).forEach(machine -> jumped.add(machine.id()));
+        machines.stream()
+                .filter(SimulatedMachine::hasWrongClock)
+                .filter(_ -> !jumped.isEmpty())
+                .forEach(machine -> jumped.add(machine.id()));
         if (!jumped.isEmpty()) {
             for (SimulatedMachine machine : machines) {
                 aheadMs = Math.max(aheadMs, machine.clockErrorMs());

@@ -11,9 +11,17 @@ record CompactionWorkload(SimulatedCluster cluster, CompactionLoad load) impleme
     @Override
     public void check() {
         Clients clients = new Clients(cluster.context());
-        boolean isPaused = cluster.world().coverage().allows(Allowance.EXPIRY_PAUSED, !cluster.clocks().canAwaitExpiry());
-        List<FinalKeyReader> readers = load.finalReaders(isPaused).stream().map(reader -> clients.start(reader, 1, 1).get()).toList();
-        cluster.waiter().until(Invariant.COMPACTION, () -> readers.stream().allMatch(FinalKeyReader::isDone), () -> "a replica is not fully compacted");
+        boolean isPaused = cluster.world()
+                .coverage()
+                .allows(Allowance.EXPIRY_PAUSED, !cluster.clocks().canAwaitExpiry());
+        List<FinalKeyReader> readers = load.finalReaders(isPaused).stream()
+                .map(reader -> clients.start(reader, 1, 1).get())
+                .toList();
+        cluster.waiter()
+                .until(
+                        Invariant.COMPACTION,
+                        () -> readers.stream().allMatch(FinalKeyReader::isDone),
+                        () -> "a replica is not fully compacted");
         clients.stop();
     }
 }

@@ -58,7 +58,11 @@ final class DiskCorruption {
 
     private @Nullable SimulatedMachine corrupted;
 
-    DiskCorruption(SimulatedWorld world, List<SimulatedMachine> machines, SimulatedSupervisor supervisor, SimulatedAdmin admin) {
+    DiskCorruption(
+            SimulatedWorld world,
+            List<SimulatedMachine> machines,
+            SimulatedSupervisor supervisor,
+            SimulatedAdmin admin) {
         this.world = world;
         this.machines = machines;
         this.supervisor = supervisor;
@@ -76,15 +80,23 @@ final class DiskCorruption {
     void run(PlannedFault planned, SimulatedMachine machine, Runnable done) {
         corrupted = machine;
         Randomness random = world.random("corruption-" + planned.id());
-        List<Path> closed = files(machine, Files.PARTITIONS).stream().filter(file -> isImmutable(machine, file)).toList();
+        List<Path> closed = files(machine, Files.PARTITIONS).stream()
+                .filter(file -> isImmutable(machine, file))
+                .toList();
         boolean keepsRunning = random.chance(0.35) && !closed.isEmpty();
         if (keepsRunning) {
             world.coverage().count(Coverage.Event.CORRUPTIONS_WHILE_RUNNING);
             corrupt(machine, closed, planned.fault(), random);
         } else {
             supervisor.stop(machine.id(), SimulatedMachine::kill);
-            List<Files> present = Arrays.stream(Files.values()).filter(kind -> !files(machine, kind).isEmpty()).toList();
-            corrupt(machine, present.isEmpty() ? List.of() : files(machine, random.pick(present)), planned.fault(), random);
+            List<Files> present = Arrays.stream(Files.values())
+                    .filter(kind -> !files(machine, kind).isEmpty())
+                    .toList();
+            corrupt(
+                    machine,
+                    present.isEmpty() ? List.of() : files(machine, random.pick(present)),
+                    planned.fault(),
+                    random);
         }
         machine.onFailedStart(reason -> replaceDiskIfAsked(machine, reason));
         world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
@@ -101,7 +113,8 @@ final class DiskCorruption {
 
     private static List<Path> files(SimulatedMachine machine, Files kind) {
         return machine.disk().contents().entrySet().stream()
-                .filter(file -> file.getValue().length > 0 && kind.paths.matcher(file.getKey().toString()).matches())
+                .filter(file -> file.getValue().length > 0
+                        && kind.paths.matcher(file.getKey().toString()).matches())
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -110,7 +123,10 @@ final class DiskCorruption {
     private static boolean isImmutable(SimulatedMachine machine, Path file) {
         String name = file.getFileName().toString();
         return name.endsWith(".compacted")
-                || (name.endsWith(".log") && !machine.segments(file.getName(2).toString()).getLast().equals(name));
+                || (name.endsWith(".log")
+                        && !machine.segments(file.getName(2).toString())
+                                .getLast()
+                                .equals(name));
     }
 
     private void corrupt(SimulatedMachine machine, List<Path> files, Fault fault, Randomness random) {
@@ -130,7 +146,12 @@ final class DiskCorruption {
                     disk.loseEnd(file, position);
                 }
                 world.coverage().count(flips ? Coverage.Event.BITS_FLIPPED : Coverage.Event.FILES_TRUNCATED);
-                world.trace().record(machine.host(), "disk", position, fault.kind().text() + " " + file + " at " + position + " of " + size);
+                world.trace()
+                        .record(
+                                machine.host(),
+                                "disk",
+                                position,
+                                fault.kind().text() + " " + file + " at " + position + " of " + size);
                 if (isImmutable(machine, file)) {
                     unrepaired.put(file, disk.content(file));
                 }
@@ -155,7 +176,8 @@ final class DiskCorruption {
             if (!machine.equals(corrupted)) {
                 return;
             }
-            boolean isStuck = machine.runningReplicas().stream().anyMatch(replica -> needsDeletedEntries(machine, replica));
+            boolean isStuck =
+                    machine.runningReplicas().stream().anyMatch(replica -> needsDeletedEntries(machine, replica));
             if (world.coverage().allows(Allowance.UNREPAIRABLE_RANGE, isStuck)) {
                 replaceDisk(machine, "the other replicas have deleted the entries");
             } else {
@@ -165,16 +187,24 @@ final class DiskCorruption {
     }
 
     private boolean needsDeletedEntries(SimulatedMachine machine, RaftGroup group) {
-        PartitionReplica replica = Objects.requireNonNull(broker(machine)).replicas().find(group.id());
-        List<SimulatedMachine> others = machines.stream().filter(other -> !other.equals(machine)).toList();
+        PartitionReplica replica =
+                Objects.requireNonNull(broker(machine)).replicas().find(group.id());
+        List<SimulatedMachine> others =
+                machines.stream().filter(other -> !other.equals(machine)).toList();
         return replica != null
                 && others.stream().noneMatch(other -> other.runningReplicas().isEmpty())
-                && ((PartitionLog) group.log()).corruption().stream()
-                        .filter(range -> range.lastIndex() >= Math.max(range.firstIndex(), replica.appliedIndex() + 1))
-                        .anyMatch(range -> others.stream()
-                                .flatMap(other -> other.runningReplicas().stream())
-                                .filter(peer -> peer.id().equals(group.id()))
-                                .allMatch(peer -> ((PartitionLog) peer.log()).snapshotMetadata().id().index() >= range.firstIndex()));
+                && ((PartitionLog) group.log())
+                        .corruption().stream()
+                                .filter(range ->
+                                        range.lastIndex() >= Math.max(range.firstIndex(), replica.appliedIndex() + 1))
+                                .anyMatch(range -> others.stream()
+                                        .flatMap(other -> other.runningReplicas().stream())
+                                        .filter(peer -> peer.id().equals(group.id()))
+                                        .allMatch(peer -> ((PartitionLog) peer.log())
+                                                        .snapshotMetadata()
+                                                        .id()
+                                                        .index()
+                                                >= range.firstIndex()));
     }
 
     private void replaceDisk(SimulatedMachine machine, String reason) {
@@ -187,23 +217,24 @@ final class DiskCorruption {
     }
 
     private void awaitRepair(SimulatedMachine machine, Runnable done) {
-        new Waiter(world).when(
-                Invariant.REPAIR,
-                machine::hasScrubbed,
-                () -> "broker " + machine.id() + " has not verified its segments",
-                () -> {
-                    int disruptions = machine.disruptions();
-                    admin.whenHealthy(false, () -> {
-                        if (machine.disruptions() != disruptions) {
-                            awaitRepair(machine, done);
-                            return;
-                        }
-                        checkRepaired(machine);
-                        countRepairs(machine);
-                        corrupted = null;
-                        done.run();
-                    });
-                });
+        new Waiter(world)
+                .when(
+                        Invariant.REPAIR,
+                        machine::hasScrubbed,
+                        () -> "broker " + machine.id() + " has not verified its segments",
+                        () -> {
+                            int disruptions = machine.disruptions();
+                            admin.whenHealthy(false, () -> {
+                                if (machine.disruptions() != disruptions) {
+                                    awaitRepair(machine, done);
+                                    return;
+                                }
+                                checkRepaired(machine);
+                                countRepairs(machine);
+                                corrupted = null;
+                                done.run();
+                            });
+                        });
     }
 
     private void checkRepaired(SimulatedMachine machine) {
@@ -211,7 +242,8 @@ final class DiskCorruption {
         unrepaired.forEach((file, corrupt) -> {
             world.coverage().count(Invariant.REPAIR);
             if (Arrays.equals(corrupt, contents.get(file))) {
-                throw Invariant.REPAIR.violation("Broker " + machine.id() + " has verified its segments and the cluster is healthy, but " + file + " is still corrupt");
+                throw Invariant.REPAIR.violation("Broker " + machine.id()
+                        + " has verified its segments and the cluster is healthy, but " + file + " is still corrupt");
             }
         });
         unrepaired.clear();
@@ -219,7 +251,10 @@ final class DiskCorruption {
 
     private void countRepairs(SimulatedMachine machine) {
         Broker broker = broker(machine);
-        world.coverage().count(Coverage.Event.RANGES_REPAIRED, broker == null ? 0 : broker.disk().stats().repairedRanges());
+        world.coverage()
+                .count(
+                        Coverage.Event.RANGES_REPAIRED,
+                        broker == null ? 0 : broker.disk().stats().repairedRanges());
     }
 
     private static @Nullable Broker broker(SimulatedMachine machine) {

@@ -27,7 +27,9 @@ abstract class ExpiringClient extends ScriptedClient {
     ExpiringClient(ClientProcess process, WorkloadContext context, ExpiryOracle expiry) {
         super(process, context);
         this.expiry = expiry;
-        this.target = dev.balsa.proto.v1.TopicPartition.newBuilder().setTopic(context.topic()).build();
+        this.target = dev.balsa.proto.v1.TopicPartition.newBuilder()
+                .setTopic(context.topic())
+                .build();
         pause(1, this::round);
     }
 

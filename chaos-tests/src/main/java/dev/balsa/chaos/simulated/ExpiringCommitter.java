@@ -65,13 +65,16 @@ final class ExpiringCommitter extends ExpiringClient {
     }
 
     private void fetch(Runnable then) {
-        ask(OffsetServiceGrpc.getFetchOffsetsMethod(), FetchOffsetsRequest.newBuilder().setGroup(group).build(), response -> {
-            if (hasOffset && response.getOffsetsCount() == 0) {
-                hasOffset = false;
-                expiry.onOffsetsExpired("The offset of " + group + " is gone", usedMs);
-            }
-            then.run();
-        });
+        ask(
+                OffsetServiceGrpc.getFetchOffsetsMethod(),
+                FetchOffsetsRequest.newBuilder().setGroup(group).build(),
+                response -> {
+                    if (hasOffset && response.getOffsetsCount() == 0) {
+                        hasOffset = false;
+                        expiry.onOffsetsExpired("The offset of " + group + " is gone", usedMs);
+                    }
+                    then.run();
+                });
     }
 
     /** Joins the group, and sends heartbeats until the condition holds. The session then expires. */

@@ -52,7 +52,8 @@ final class ExpiringProducer extends ExpiringClient {
     }
 
     private void onForgotten() {
-        expiry.onProducerExpired("Producer " + next.getProducerId() + " is unknown", last == null ? process.nowMs() : last.invokedMs());
+        expiry.onProducerExpired(
+                "Producer " + next.getProducerId() + " is unknown", last == null ? process.nowMs() : last.invokedMs());
         last = null;
         next.setProducerEpoch(next.getProducerEpoch() + 1).setBaseSequence(0);
         nextRound(0);
@@ -76,7 +77,8 @@ final class ExpiringProducer extends ExpiringClient {
         produce(
                 records.newBatch(next.build(), 1, null).request(),
                 _ -> {
-                    throw Invariant.STATE_EXPIRY.violation("The expired producer " + next.getProducerId() + " continued its sequence");
+                    throw Invariant.STATE_EXPIRY.violation(
+                            "The expired producer " + next.getProducerId() + " continued its sequence");
                 },
                 on(this::onExpired, ErrorReason.UNKNOWN_PRODUCER));
     }

@@ -30,7 +30,9 @@ final class ExpiringReader extends RawClient {
         super(process, context);
         this.retention = retention;
         this.records = records;
-        this.target = dev.balsa.proto.v1.TopicPartition.newBuilder().setTopic(context.topic()).build();
+        this.target = dev.balsa.proto.v1.TopicPartition.newBuilder()
+                .setTopic(context.topic())
+                .build();
     }
 
     /** Whether a scan that began at or after this time has passed every acknowledged record. */
@@ -53,7 +55,10 @@ final class ExpiringReader extends RawClient {
         retention.onDeletionInvoked(offset);
         call(
                 PartitionServiceGrpc.getDeleteRecordsMethod(),
-                DeleteRecordsRequest.newBuilder().setTarget(target).setBeforeOffset(offset).build(),
+                DeleteRecordsRequest.newBuilder()
+                        .setTarget(target)
+                        .setBeforeOffset(offset)
+                        .build(),
                 _ -> {
                     context.coverage().count(Coverage.Event.LOGS_TRIMMED);
                     endTurn();
@@ -64,7 +69,10 @@ final class ExpiringReader extends RawClient {
     private void scan(long offset, long beganMs) {
         FetchRequest.Builder request = FetchRequest.newBuilder()
                 .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED)
-                .setConsistency(random.chance(0.3) ? FetchConsistency.FETCH_CONSISTENCY_FOLLOWER : FetchConsistency.FETCH_CONSISTENCY_LEADER);
+                .setConsistency(
+                        random.chance(0.3)
+                                ? FetchConsistency.FETCH_CONSISTENCY_FOLLOWER
+                                : FetchConsistency.FETCH_CONSISTENCY_LEADER);
         request.addPartitionsBuilder().setTarget(target).setOffset(offset);
         call(
                 FetchServiceGrpc.getFetchMethod(),
@@ -81,7 +89,8 @@ final class ExpiringReader extends RawClient {
         startOffset = Math.max(startOffset, logStartOffset);
         if (fetched.hasData()) {
             records.onCommittedRead(offset, data);
-            if (data.getLastStableOffset() == data.getHighWatermark() && data.getNextOffset() >= retention.endOffset()) {
+            if (data.getLastStableOffset() == data.getHighWatermark()
+                    && data.getNextOffset() >= retention.endOffset()) {
                 stableMs = beganMs;
             }
         }

@@ -62,7 +62,11 @@ final class ExpiringRecords {
     }
 
     /** @param values consecutive, and unique in the topic */
-    record Batch(ProduceRequest request, List<Long> values, long invokedMs, @Nullable Transaction transaction) {
+    record Batch(
+            ProduceRequest request,
+            List<Long> values,
+            long invokedMs,
+            @Nullable Transaction transaction) {
         int size() {
             return values.size();
         }
@@ -96,7 +100,8 @@ final class ExpiringRecords {
     }
 
     Batch newBatch(ProducerSequence producer, int size, @Nullable Transaction transaction) {
-        long[] numbers = LongStream.range(batches.size(), (long) batches.size() + size).toArray();
+        long[] numbers =
+                LongStream.range(batches.size(), (long) batches.size() + size).toArray();
         ProduceRequest.Builder request = ProduceRequest.newBuilder()
                 .setTransactionalId(transaction == null ? "" : transaction.id)
                 .setTimeoutMs(TIMEOUT_MS);
@@ -105,7 +110,8 @@ final class ExpiringRecords {
         for (long number : numbers) {
             write.getRecordsBuilder().addRecordsBuilder().setValue(ByteString.copyFrom(RecordValue.encode(number)));
         }
-        Batch batch = new Batch(request.build(), Arrays.stream(numbers).boxed().toList(), nowMs.getAsLong(), transaction);
+        Batch batch =
+                new Batch(request.build(), Arrays.stream(numbers).boxed().toList(), nowMs.getAsLong(), transaction);
         batches.addAll(Collections.nCopies(size, batch));
         unacknowledged.put(numbers[0], retention.onWriteInvoked("", numbers));
         return batch;
@@ -133,7 +139,8 @@ final class ExpiringRecords {
         if (known == null && !located.add(value)) {
             Batch batch = batches.get((int) value);
             String what = "Value " + value + " was written again at offset " + offset;
-            if (batch.transaction() != null || batch.request().getWrites(0).getProducer().getBaseSequence() != 0) {
+            if (batch.transaction() != null
+                    || batch.request().getWrites(0).getProducer().getBaseSequence() != 0) {
                 throw INVARIANT.violation(what);
             }
             expiry.onProducerExpired(what, batch.invokedMs());
@@ -166,7 +173,8 @@ final class ExpiringRecords {
             locate(value, record.getOffset());
             Transaction transaction = batches.get((int) value).transaction();
             if (transaction != null && transaction.outcome == Outcome.NOT_COMMITTED) {
-                failUnlessTorn(transaction, "is aborted or open, but read_committed returned offset " + record.getOffset());
+                failUnlessTorn(
+                        transaction, "is aborted or open, but read_committed returned offset " + record.getOffset());
             } else if (transaction != null) {
                 transaction.outcome = Outcome.COMMITTED;
             }

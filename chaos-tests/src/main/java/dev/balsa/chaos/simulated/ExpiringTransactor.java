@@ -40,7 +40,8 @@ final class ExpiringTransactor extends ExpiringClient {
     /** The coordinator has stored a change of the id at this time or later. */
     private long usedMs;
 
-    ExpiringTransactor(ClientProcess process, WorkloadContext context, ExpiryOracle expiry, ExpiringRecords records, String id) {
+    ExpiringTransactor(
+            ClientProcess process, WorkloadContext context, ExpiryOracle expiry, ExpiringRecords records, String id) {
         super(process, context, expiry);
         this.records = records;
         this.id = id;
@@ -54,7 +55,9 @@ final class ExpiringTransactor extends ExpiringClient {
             ExpiringRecords.Transaction transaction = records.begin(id);
             write(transaction, 0, size -> {
                 usedMs = transaction.beganMs();
-                long stallMs = random.chance(STALL_CHANCE) ? random.between(1_000, 2 * expiry.options().producerMs()) : 0;
+                long stallMs = random.chance(STALL_CHANCE)
+                        ? random.between(1_000, 2 * expiry.options().producerMs())
+                        : 0;
                 pauseUntil(process.nowMs() + stallMs, () -> write(transaction, size, _ -> conclude(transaction)));
             });
         }
@@ -78,13 +81,18 @@ final class ExpiringTransactor extends ExpiringClient {
                     if (former == null) {
                         round();
                     } else {
-                        commitInVain(former, this::round, ErrorReason.PRODUCER_FENCED, ErrorReason.UNKNOWN_TRANSACTIONAL_ID);
+                        commitInVain(
+                                former, this::round, ErrorReason.PRODUCER_FENCED, ErrorReason.UNKNOWN_TRANSACTIONAL_ID);
                     }
                 });
     }
 
     private TransactionalProducer identity(long producerId, int epoch) {
-        return TransactionalProducer.newBuilder().setTransactionalId(id).setProducerId(producerId).setProducerEpoch(epoch).build();
+        return TransactionalProducer.newBuilder()
+                .setTransactionalId(id)
+                .setProducerId(producerId)
+                .setProducerEpoch(epoch)
+                .build();
     }
 
     /** @param then receives the next sequence */
@@ -125,7 +133,8 @@ final class ExpiringTransactor extends ExpiringClient {
     private void end(ExpiringRecords.Transaction transaction, boolean commits) {
         long invokedMs = process.nowMs();
         mayHaveCommitted = commits;
-        records.setOutcome(transaction, commits ? ExpiringRecords.Outcome.UNKNOWN : ExpiringRecords.Outcome.NOT_COMMITTED);
+        records.setOutcome(
+                transaction, commits ? ExpiringRecords.Outcome.UNKNOWN : ExpiringRecords.Outcome.NOT_COMMITTED);
         ask(
                 TransactionServiceGrpc.getEndTransactionMethod(),
                 endRequest(Objects.requireNonNull(producer), commits),
@@ -164,9 +173,13 @@ final class ExpiringTransactor extends ExpiringClient {
                 TransactionServiceGrpc.getEndTransactionMethod(),
                 endRequest(former, true),
                 _ -> {
-                    if (!context.coverage().allows(Allowance.ROLLED_BACK_OPERATION, context.rollbacks().isActive())) {
-                        throw Invariant.EXPIRING_TRANSACTIONS.violation("The fenced or expired epoch " + former.getProducerEpoch()
-                                + " of producer " + former.getProducerId() + " committed as " + id);
+                    if (!context.coverage()
+                            .allows(
+                                    Allowance.ROLLED_BACK_OPERATION,
+                                    context.rollbacks().isActive())) {
+                        throw Invariant.EXPIRING_TRANSACTIONS.violation(
+                                "The fenced or expired epoch " + former.getProducerEpoch() + " of producer "
+                                        + former.getProducerId() + " committed as " + id);
                     }
                 },
                 on(then, reasons));
@@ -175,7 +188,10 @@ final class ExpiringTransactor extends ExpiringClient {
     private static EndTransactionRequest endRequest(TransactionalProducer identity, boolean commits) {
         return EndTransactionRequest.newBuilder()
                 .setTransaction(identity)
-                .setOutcome(commits ? TransactionOutcome.TRANSACTION_OUTCOME_COMMIT : TransactionOutcome.TRANSACTION_OUTCOME_ABORT)
+                .setOutcome(
+                        commits
+                                ? TransactionOutcome.TRANSACTION_OUTCOME_COMMIT
+                                : TransactionOutcome.TRANSACTION_OUTCOME_ABORT)
                 .build();
     }
 

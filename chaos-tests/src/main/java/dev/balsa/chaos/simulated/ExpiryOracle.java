@@ -85,7 +85,9 @@ final class ExpiryOracle {
                 || coverage.allows(Allowance.EXPIRY_WITHIN_TOLERANCE, earlyMs <= toleranceMs)
                 || coverage.allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, earlyMs <= errorMs)
                 || coverage.allows(Allowance.PRODUCERS_FORGOTTEN_AFTER_RESTART, earlyMs <= errorMs + aheadMs)
-                || coverage.allows(Allowance.ROLLED_BACK_OPERATION, cluster.main().rollbacks().overlaps(usedMs, nowMs));
+                || coverage.allows(
+                        Allowance.ROLLED_BACK_OPERATION,
+                        cluster.main().rollbacks().overlaps(usedMs, nowMs));
         if (!isDue) {
             throw Invariant.STATE_EXPIRY.violation(what + " at " + nowMs + " ms, although it was in use at " + usedMs
                     + " ms and expires after " + expiryMs + " ms");

@@ -80,7 +80,10 @@ final class FaultyStore implements ObjectStore {
         Hang hang = new Hang(new SuspendedCall(), new CompletableFuture<>());
         hangs.add(hang);
         if (random.chance(0.5)) {
-            world.queue().in(random.between(0, SimulatedRun.us(MAX_LATE_MS)), () -> hang.end().complete(true));
+            world.queue()
+                    .in(
+                            random.between(0, SimulatedRun.us(MAX_LATE_MS)),
+                            () -> hang.end().complete(true));
         }
         return hang.call();
     }
@@ -88,9 +91,9 @@ final class FaultyStore implements ObjectStore {
     /** Fails the run if the machine writes or deletes such a key. */
     void forbidChanges(Predicate<String> keys) {
         isForeign = key -> {
- bucket.coverage().count(Invariant.FOREIGN_OBJECT);
- return keys.test(key);
- };
+            bucket.coverage().count(Invariant.FOREIGN_OBJECT);
+            return keys.test(key);
+        };
     }
 
     /** Makes these objects look deleted to the machine's reads. */
@@ -179,7 +182,7 @@ final class FaultyStore implements ObjectStore {
     private void change(String operation, String key, Runnable effect) throws ObjectStoreException {
         send(operation, key);
         if (isForeign.test(key)) {
-            failRun(Invariant.FOREIGN_OBJECT.violation( "A restored cluster tried to " + operation + " " + key));
+            failRun(Invariant.FOREIGN_OBJECT.violation("A restored cluster tried to " + operation + " " + key));
         }
         boolean isHung = hangs();
         if (isHung && random.chance(0.3)) {

@@ -43,11 +43,14 @@ final class HungStoreProbe extends ScriptedClient {
         PartitionWrite.Builder write = PartitionWrite.newBuilder();
         write.getTargetBuilder().setTopic(TOPIC);
         write.getRecordsBuilder().addRecordsBuilder().setValue(ByteString.copyFromUtf8("probe"));
-        ask(ProduceServiceGrpc.getProduceMethod(), ProduceRequest.newBuilder().addWrites(write).build(), response -> {
-            if (response.getResults(0).hasAppended()) {
-                fetch(response.getResults(0).getAppended().getBaseOffset(), beganMs);
-            }
-        });
+        ask(
+                ProduceServiceGrpc.getProduceMethod(),
+                ProduceRequest.newBuilder().addWrites(write).build(),
+                response -> {
+                    if (response.getResults(0).hasAppended()) {
+                        fetch(response.getResults(0).getAppended().getBaseOffset(), beganMs);
+                    }
+                });
     }
 
     /** A retry needs a new record, since this one may no longer be local. */

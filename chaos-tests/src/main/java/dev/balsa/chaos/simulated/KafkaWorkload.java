@@ -40,9 +40,10 @@ final class KafkaWorkload implements Workload {
 
     @Override
     public void stop() {
-        cluster.waiter().until(
-                Invariant.KAFKA_PROGRESS,
-                () -> load.stalled().isEmpty(),
-                () -> "these Kafka clients have made no progress: " + load.stalled());
+        cluster.waiter()
+                .until(
+                        Invariant.KAFKA_PROGRESS,
+                        () -> load.stalled().isEmpty(),
+                        () -> "these Kafka clients have made no progress: " + load.stalled());
     }
 }

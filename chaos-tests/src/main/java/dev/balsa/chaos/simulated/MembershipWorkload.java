@@ -25,7 +25,8 @@ final class MembershipWorkload implements Workload {
 
     @Override
     public void start() {
-        churn = clients.start(process -> new MembershipChurn(process, cluster.main(), true), 10, 500).get();
+        churn = clients.start(process -> new MembershipChurn(process, cluster.main(), true), 10, 500)
+                .get();
     }
 
     @Override
@@ -44,11 +45,16 @@ final class MembershipWorkload implements Workload {
     }
 
     private void awaitRest() {
-        cluster.waiter().until(Invariant.MEMBERSHIP, Objects.requireNonNull(churn)::isSettled, () -> "the membership changes are incomplete");
-        cluster.waiter().until(
-                Invariant.MEMBERSHIP,
-                () -> cluster.machines().stream().allMatch(this::isTidy),
-                () -> "a broker is missing, keeps a removed replica, or leads where it is not preferred");
+        cluster.waiter()
+                .until(
+                        Invariant.MEMBERSHIP,
+                        Objects.requireNonNull(churn)::isSettled,
+                        () -> "the membership changes are incomplete");
+        cluster.waiter()
+                .until(
+                        Invariant.MEMBERSHIP,
+                        () -> cluster.machines().stream().allMatch(this::isTidy),
+                        () -> "a broker is missing, keeps a removed replica, or leads where it is not preferred");
     }
 
     /**
@@ -65,7 +71,7 @@ final class MembershipWorkload implements Workload {
             if (assignment != null && !TopicChurn.owns(assignment.topic())) {
                 int position = assignment.partition().brokers().indexOf(machine.id());
                 boolean isMisplaced = (position == 0) != (group.status().role() == Role.LEADER);
- if (position < 0 || (isMisplaced && !cluster.has(Feature.MOVES))) {
+                if (position < 0 || (isMisplaced && !cluster.has(Feature.MOVES))) {
                     return false;
                 }
             }

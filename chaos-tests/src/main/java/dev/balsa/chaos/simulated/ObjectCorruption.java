@@ -44,7 +44,8 @@ final class ObjectCorruption {
 
     void run(Runnable done) {
         for (long ms = 0; ms < planned.durationMs(); ms += INTERVAL_MS) {
-            world.queue().in(SimulatedRun.us(ms), () -> bucket.objects().contents("").forEach(this::corruptByChance));
+            world.queue()
+                    .in(SimulatedRun.us(ms), () -> bucket.objects().contents("").forEach(this::corruptByChance));
         }
         world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
             SimulatedClientProcess process = context.newProcess();
@@ -61,7 +62,10 @@ final class ObjectCorruption {
 
     /** The content of a marker has no meaning. */
     private void corruptByChance(String key, byte[] intact) {
-        if (seen.add(key) && intact.length > 0 && !key.contains("/markers/") && random.chance(planned.fault().get(Parameter.PERCENT) / 100.0)) {
+        if (seen.add(key)
+                && intact.length > 0
+                && !key.contains("/markers/")
+                && random.chance(planned.fault().get(Parameter.PERCENT) / 100.0)) {
             int position = random.nextInt(intact.length);
             byte[] flipped = intact.clone();
             flipped[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
@@ -86,7 +90,10 @@ final class ObjectCorruption {
         String backupId = manifest.substring(manifest.lastIndexOf('/') + 1, manifest.lastIndexOf('.'));
         operator.ask(
                 BackupServiceGrpc.getVerifyBackupMethod(),
-                VerifyBackupRequest.newBuilder().setBackupId(backupId).setPageToken(token).build(),
+                VerifyBackupRequest.newBuilder()
+                        .setBackupId(backupId)
+                        .setPageToken(token)
+                        .build(),
                 response -> {
                     response.getProblemsList().forEach(problem -> named.add(problem.getKey()));
                     if (response.getNextPageToken().isEmpty()) {
@@ -105,7 +112,8 @@ final class ObjectCorruption {
         List<String> corrupt = bucket.corruptBackups().getOrDefault(manifest, List.of());
         world.coverage().count(Invariant.VERIFICATION, corrupt.size());
         if (!named.containsAll(corrupt) && named.stream().noneMatch(LISTS.asMatchPredicate())) {
-            throw Invariant.VERIFICATION.violation("The verification of " + manifest + " names " + named + ", but these are corrupt: " + corrupt);
+            throw Invariant.VERIFICATION.violation(
+                    "The verification of " + manifest + " names " + named + ", but these are corrupt: " + corrupt);
         }
     }
 }

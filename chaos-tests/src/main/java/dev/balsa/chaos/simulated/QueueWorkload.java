@@ -29,14 +29,18 @@ final class QueueWorkload implements Workload {
         this.cluster = cluster;
         this.load = load;
         this.workers = new Clients(cluster.context());
-        cluster.machines().forEach(machine -> machine.watchElections((replica, _) -> load.onElected(
-                new TopicPartition(replica.topic(), replica.partition()), cluster.world().nowMs(), cluster.clocks().boundMs() > 0)));
+        cluster.machines()
+                .forEach(machine -> machine.watchElections((replica, _) -> load.onElected(
+                        new TopicPartition(replica.topic(), replica.partition()),
+                        cluster.world().nowMs(),
+                        cluster.clocks().boundMs() > 0)));
     }
 
     static QueueLoad draw(SimulatedCluster cluster) {
         Randomness random = cluster.world().random("queues");
         Cleanup cleanup = random.chance(0.3) ? Cleanup.NONE : random.pick(List.of(Cleanup.values()));
-        Set<Variant> variants = EnumSet.of(Variant.MAIN_TOPIC, Variant.SWAPPED_ISOLATION, Variant.DROPS, Variant.FEW_LOCKS);
+        Set<Variant> variants =
+                EnumSet.of(Variant.MAIN_TOPIC, Variant.SWAPPED_ISOLATION, Variant.DROPS, Variant.FEW_LOCKS);
         variants.removeIf(_ -> random.chance(0.6));
         if (cluster.has(Feature.CLUSTER_RESTORE)) {
             // Every finished record then leaves a trace in the backup.
@@ -56,7 +60,10 @@ final class QueueWorkload implements Workload {
 
     @Override
     public void start() {
-        load.sessionWorkers(this::topicId, (process, broker) -> new SimulatedShareConnection(process, cluster.machines().get(broker)))
+        load.sessionWorkers(
+                        this::topicId,
+                        (process, broker) -> new SimulatedShareConnection(
+                                process, cluster.machines().get(broker)))
                 .forEach(factory -> workers.start(factory, 1, 200));
     }
 
@@ -88,7 +95,8 @@ final class QueueWorkload implements Workload {
 
     @Override
     public void check() {
-        cluster.waiter().until(Invariant.LIVENESS, () -> pendingLookups == 0, () -> "the queues' topics have no end offsets");
+        cluster.waiter()
+                .until(Invariant.LIVENESS, () -> pendingLookups == 0, () -> "the queues' topics have no end offsets");
         run(cluster.context(), Invariant.QUEUES_DRAIN, (client, done) -> new QueueAudit(load, client).original(done));
     }
 
@@ -98,7 +106,10 @@ final class QueueWorkload implements Workload {
     }
 
     void auditRestore(SimulatedClientContext restored, BackupLoad backups, String backupId) {
-        run(restored, Invariant.QUEUES_DRAIN, (client, done) -> new QueueAudit(load, client).restored(backups, backupId, done));
+        run(
+                restored,
+                Invariant.QUEUES_DRAIN,
+                (client, done) -> new QueueAudit(load, client).restored(backups, backupId, done));
     }
 
     private void run(SimulatedClientContext context, Invariant invariant, BiConsumer<ScriptedClient, Runnable> steps) {

@@ -17,21 +17,25 @@ record QuiescenceCheck(SimulatedCluster cluster, QueueLoad queues) implements Wo
             consumers.start(queues::idleConsumer, 1, 1);
         }
         AtomicLong awakeMs = new AtomicLong(cluster.world().nowMs());
-        cluster.waiter().until(
-                Invariant.QUIESCENCE,
-                () -> {
-                    if (maxAwakeReplicas() > (keepsMetadataAwake() ? 1 : 0)) {
-                        awakeMs.set(cluster.world().nowMs());
-                    }
-                    return cluster.world().nowMs() - awakeMs.get() > QUIESCENT_MS;
-                },
-                () -> "a broker has " + maxAwakeReplicas() + " awake replicas, although no client writes");
+        cluster.waiter()
+                .until(
+                        Invariant.QUIESCENCE,
+                        () -> {
+                            if (maxAwakeReplicas() > (keepsMetadataAwake() ? 1 : 0)) {
+                                awakeMs.set(cluster.world().nowMs());
+                            }
+                            return cluster.world().nowMs() - awakeMs.get() > QUIESCENT_MS;
+                        },
+                        () -> "a broker has " + maxAwakeReplicas() + " awake replicas, although no client writes");
         cluster.world().coverage().allows(Allowance.AWAKE_METADATA_LOG, maxAwakeReplicas() > 0);
         consumers.stop();
     }
 
     private int maxAwakeReplicas() {
-        return cluster.machines().stream().mapToInt(SimulatedMachine::awakeReplicas).max().orElse(0);
+        return cluster.machines().stream()
+                .mapToInt(SimulatedMachine::awakeReplicas)
+                .max()
+                .orElse(0);
     }
 
     /** Observers keep the metadata log awake, and so do the frequent passes of the garbage collector. */

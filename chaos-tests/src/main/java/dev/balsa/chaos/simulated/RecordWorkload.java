@@ -32,12 +32,13 @@ final class RecordWorkload implements Workload {
         this.topics = topics;
         this.clients = new Clients(cluster.context());
         if (cluster.has(Feature.FOLLOWER_READS)) {
-            cluster.machines().forEach(machine -> machine.addOptions(Map.of("broker.rack", SessionReader.rackOf(machine.id()))));
+            cluster.machines()
+                    .forEach(machine -> machine.addOptions(Map.of("broker.rack", SessionReader.rackOf(machine.id()))));
         }
     }
 
     /** Returns the topics whose records the history lists. */
- private List<WorkloadContext> checkedTopics() {
+    private List<WorkloadContext> checkedTopics() {
         return cluster.has(Feature.IDLE) ? List.of(topics.main(), topics.idle()) : List.of(topics.main());
     }
 
@@ -49,13 +50,16 @@ final class RecordWorkload implements Workload {
     @Override
     public void start() {
         for (RawWorkload workload : RawWorkload.values()) {
-            workload.simulated().filter(use -> cluster.features().containsAll(use.features())).ifPresent(use -> start(workload, use));
+            workload.simulated()
+                    .filter(use -> cluster.features().containsAll(use.features()))
+                    .ifPresent(use -> start(workload, use));
         }
     }
 
     private void start(RawWorkload workload, RawWorkload.Simulated use) {
         // Moves are equally frequent, however many topics have a mover.
-        long maxPauseMs = use.maxPauseMs() * (workload == RawWorkload.MOVERS ? topics.moved().size() : 1);
+        long maxPauseMs = use.maxPauseMs()
+                * (workload == RawWorkload.MOVERS ? topics.moved().size() : 1);
         if (cluster.has(Feature.HIGH_RATE)) {
             maxPauseMs = Math.max(use.minPauseMs(), maxPauseMs / HIGH_RATE_FACTOR);
         }
@@ -65,7 +69,11 @@ final class RecordWorkload implements Workload {
     }
 
     /** Starts a client that faults reach, and that is restarted and stopped with the others. */
-    void start(String name, Function<? super SimulatedClientProcess, RawClient> factory, long minPauseMs, long maxPauseMs) {
+    void start(
+            String name,
+            Function<? super SimulatedClientProcess, RawClient> factory,
+            long minPauseMs,
+            long maxPauseMs) {
         clients.start(
                 process -> {
                     topics.main().history().event(new HistoryEvent.Joined(process.number(), name));
@@ -98,15 +106,30 @@ final class RecordWorkload implements Workload {
     @Override
     public void check() {
         Clients readers = new Clients(cluster.context());
-        List<TopicPartition> partitions = checkedTopics().stream().flatMap(topic -> topic.partitions().stream()).toList();
-        List<FinalReader> all = partitions.stream()
-                .map(partition -> readers.start(process -> new FinalReader(process, topics.main(), partition), 1, 1).get())
+        List<TopicPartition> partitions = checkedTopics().stream()
+                .flatMap(topic -> topic.partitions().stream())
                 .toList();
-        cluster.waiter().until(Invariant.LIVENESS, () -> all.stream().allMatch(FinalReader::isDrained), () -> "the final read is incomplete");
+        List<FinalReader> all = partitions.stream()
+                .map(partition -> readers.start(process -> new FinalReader(process, topics.main(), partition), 1, 1)
+                        .get())
+                .toList();
+        cluster.waiter()
+                .until(
+                        Invariant.LIVENESS,
+                        () -> all.stream().allMatch(FinalReader::isDrained),
+                        () -> "the final read is incomplete");
         if (cluster.has(Feature.TRANSACTIONS) || cluster.has(Feature.BACKUPS) || cluster.has(Feature.KAFKA)) {
             FinalCommittedReader committed = readers.start(
-                    process -> new FinalCommittedReader(process, topics.main().withPartitions(partitions)), 1, 1).get();
-            cluster.waiter().until(Invariant.LIVENESS, committed::isDone, () -> "the final read with read_committed is incomplete");
+                            process -> new FinalCommittedReader(
+                                    process, topics.main().withPartitions(partitions)),
+                            1,
+                            1)
+                    .get();
+            cluster.waiter()
+                    .until(
+                            Invariant.LIVENESS,
+                            committed::isDone,
+                            () -> "the final read with read_committed is incomplete");
         }
         readers.stop();
     }

@@ -52,7 +52,7 @@ final class RestoredCluster {
         int size = random.chance(0.3) ? 1 : original.brokers().size() == 3 ? random.pick(List.of(2, 4, 4)) : 3;
         for (int id = 1; id <= size; id++) {
             SimulatedMachine machine = model.inNewCluster(id, size, (_, reason) -> {
-                throw INVARIANT.violation( "A broker exited: " + reason);
+                throw INVARIANT.violation("A broker exited: " + reason);
             });
             machine.addOptions(
                     Map.of("offsets.topic.num.partitions", "3", "transaction.state.log.num.partitions", "1"));
@@ -121,7 +121,7 @@ final class RestoredCluster {
                 BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
                     BackupJob job = status.getJobsList().getLast();
                     if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
-                        throw INVARIANT.violation( "The restore failed: " + job.getError());
+                        throw INVARIANT.violation("The restore failed: " + job.getError());
                     } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
                         isComplete = true;
                         operator.rest();

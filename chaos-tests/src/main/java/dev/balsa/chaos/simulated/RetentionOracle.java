@@ -23,7 +23,6 @@ import java.util.function.LongSupplier;
  * still be deleted afterwards. A change without an acknowledgement counts once any broker's metadata has it.
  */
 final class RetentionOracle {
-    
 
     /** Upper bounds on the stored size, including a segment header and control entries for each batch. */
     private static final long RECORD_BYTES = 230;
@@ -82,7 +81,8 @@ final class RetentionOracle {
      * @param nowMs the true time
      * @param clockErrorMs see {@link ClockErrors#boundMs}
      */
-    RetentionOracle(String topic, LongSupplier nowMs, LongSupplier clockErrorMs, Rollbacks rollbacks, Coverage coverage) {
+    RetentionOracle(
+            String topic, LongSupplier nowMs, LongSupplier clockErrorMs, Rollbacks rollbacks, Coverage coverage) {
         this.topic = topic;
         this.nowMs = nowMs;
         this.clockErrorMs = clockErrorMs;
@@ -91,7 +91,12 @@ final class RetentionOracle {
     }
 
     static RetentionOracle of(String topic, SimulatedCluster cluster) {
-        return new RetentionOracle(topic, cluster.world()::nowMs, cluster.clocks()::boundMs, cluster.main().rollbacks(), cluster.world().coverage());
+        return new RetentionOracle(
+                topic,
+                cluster.world()::nowMs,
+                cluster.clocks()::boundMs,
+                cluster.main().rollbacks(),
+                cluster.world().coverage());
     }
 
     String topic() {
@@ -119,17 +124,15 @@ final class RetentionOracle {
 
     void onChangeAcknowledged(int version) {
         onChangeCommitted(version);
- if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
- return;
- }
- for (Version earlier : versions) {
+        if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
+            return;
+        }
+        for (Version earlier : versions) {
             if (earlier.committedByMs < versions.get(version).invokedMs) {
                 earlier.supersededMs = Math.min(earlier.supersededMs, nowMs.getAsLong());
             }
         }
     }
-
-    
 
     void onDeletionInvoked(long beforeOffset) {
         deletedOffset = Math.max(deletedOffset, beforeOffset);
@@ -152,9 +155,9 @@ final class RetentionOracle {
 
     void onWriteAcknowledged(Write write, long baseOffset) {
         if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
- return;
- }
- write.baseOffset = baseOffset;
+            return;
+        }
+        write.baseOffset = baseOffset;
         endOffset = Math.max(endOffset, baseOffset + write.values.length);
         for (int i = 0; i < write.values.length; i++) {
             if (present.put(baseOffset + i, write) != null) {
@@ -173,9 +176,11 @@ final class RetentionOracle {
             long offset = entry.getKey();
             Write write = entry.getValue();
             Long value = values.get(offset);
-            boolean isDeleted = offset < deletedOffset || write.invokedMs <= deletedUntilMs || rollbacks.isDeletedAgain(new TopicPartition(topic, 0), offset);
+            boolean isDeleted = offset < deletedOffset
+                    || write.invokedMs <= deletedUntilMs
+                    || rollbacks.isDeletedAgain(new TopicPartition(topic, 0), offset);
             coverage.count(Invariant.RETENTION);
- if (value == null && !isDeleted && !mayBeGone(write, offset)) {
+            if (value == null && !isDeleted && !mayBeGone(write, offset)) {
                 throw violation(
                         offset,
                         "was sent at " + write.invokedMs + " ms and is gone at " + nowMs.getAsLong()
@@ -193,7 +198,8 @@ final class RetentionOracle {
         long toleranceMs = CompactionLoad.CLOCK_TOLERANCE_MS;
         return isDue.test(0)
                 || coverage.allows(Allowance.EXPIRY_WITHIN_TOLERANCE, isDue.test(toleranceMs))
-                || coverage.allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, isDue.test(toleranceMs + clockErrorMs.getAsLong()));
+                || coverage.allows(
+                        Allowance.EXPIRY_BY_WRONG_MAJORITY, isDue.test(toleranceMs + clockErrorMs.getAsLong()));
     }
 
     private boolean allows(Version version, Write write, long offset, long errorMs) {
@@ -226,6 +232,6 @@ final class RetentionOracle {
     }
 
     private InvariantViolation violation(long offset, String what) {
-        return Invariant.RETENTION.violation( "The record at offset " + offset + " of " + topic + " " + what);
+        return Invariant.RETENTION.violation("The record at offset " + offset + " of " + topic + " " + what);
     }
 }

@@ -90,7 +90,8 @@ final class RetentionWorkload implements Workload {
             scanners.add(readers.start(process -> new RetentionScanner(process, main, oracle), 300, 1_200));
             if (features.contains(Feature.OPTION_CHANGES)) {
                 writers.start(
-                        process -> new OptionChanger(process, main, oracle, version -> draw(oracle.topic(), version, process.random())),
+                        process -> new OptionChanger(
+                                process, main, oracle, version -> draw(oracle.topic(), version, process.random())),
                         200,
                         5_000);
             }
@@ -114,11 +115,15 @@ final class RetentionWorkload implements Workload {
     @Override
     public void check() {
         long beganMs = cluster.world().nowMs();
-        cluster.waiter().until(
-                Invariant.LIVENESS,
-                () -> scanners.stream().allMatch(scanner -> scanner.get().hasScannedSince(beganMs)),
-                () -> "the expiring topics are not readable");
-        if (!cluster.world().coverage().allows(Allowance.EXPIRY_PAUSED, !cluster.clocks().canAwaitExpiry())) {
+        cluster.waiter()
+                .until(
+                        Invariant.LIVENESS,
+                        () -> scanners.stream()
+                                .allMatch(scanner -> scanner.get().hasScannedSince(beganMs)),
+                        () -> "the expiring topics are not readable");
+        if (!cluster.world()
+                .coverage()
+                .allows(Allowance.EXPIRY_PAUSED, !cluster.clocks().canAwaitExpiry())) {
             expireEverything();
         }
         readers.stop();
@@ -135,10 +140,12 @@ final class RetentionWorkload implements Workload {
                     () -> changer.nowMs() == beganMs ? 1 : 5_000);
             changers.add(changer);
         }
-        cluster.waiter().until(
-                Invariant.EXPIRY,
-                () -> scanners.stream().allMatch(scanner -> scanner.get().hasEverythingExpired()),
-                () -> "records of the expiring topics remain");
+        cluster.waiter()
+                .until(
+                        Invariant.EXPIRY,
+                        () -> scanners.stream()
+                                .allMatch(scanner -> scanner.get().hasEverythingExpired()),
+                        () -> "records of the expiring topics remain");
         changers.forEach(SimulatedClientProcess::stop);
     }
 }

@@ -32,7 +32,8 @@ final class ReturnedRecordsCleaner extends ScriptedClient {
                 .orElseThrow();
         Map<TopicPartition, Long> ends = new TreeMap<>();
         for (String key : bucket.deletedKeys()) {
-            SegmentObject.of(key, image).ifPresent(object -> ends.merge(object.partition(), object.nextOffset(), Math::max));
+            SegmentObject.of(key, image)
+                    .ifPresent(object -> ends.merge(object.partition(), object.nextOffset(), Math::max));
         }
         remaining.addAll(ends.entrySet());
         next();
@@ -48,21 +49,28 @@ final class ReturnedRecordsCleaner extends ScriptedClient {
             return;
         }
         TopicPartition partition = remaining.element().getKey();
-        var target = dev.balsa.proto.v1.TopicPartition.newBuilder().setTopic(partition.topic()).setPartition(partition.partition());
+        var target = dev.balsa.proto.v1.TopicPartition.newBuilder()
+                .setTopic(partition.topic())
+                .setPartition(partition.partition());
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
         request.addPartitionsBuilder().setTarget(target).setEarliest(true);
         request.addPartitionsBuilder().setTarget(target).setLatest(true);
         ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
-            long offset = Math.min(remaining.element().getValue(), response.getOffsets(1).getOffset());
+            long offset = Math.min(
+                    remaining.element().getValue(), response.getOffsets(1).getOffset());
             if (response.getOffsets(0).getError().getReason().equals(ErrorReason.UNKNOWN_TOPIC.name())) {
                 finishPartition();
             } else if (!response.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
                 return;
-            } else if (context.coverage().allows(Allowance.RETURNED_RECORDS, response.getOffsets(0).getOffset() < offset)) {
+            } else if (context.coverage()
+                    .allows(Allowance.RETURNED_RECORDS, response.getOffsets(0).getOffset() < offset)) {
                 context.rollbacks().onDeletedAgain(partition, offset);
                 ask(
                         PartitionServiceGrpc.getDeleteRecordsMethod(),
-                        DeleteRecordsRequest.newBuilder().setTarget(target).setBeforeOffset(offset).build(),
+                        DeleteRecordsRequest.newBuilder()
+                                .setTarget(target)
+                                .setBeforeOffset(offset)
+                                .build(),
                         _ -> finishPartition(),
                         _ -> next());
             } else {

@@ -18,6 +18,8 @@ record SegmentObject(TopicPartition partition, long nextOffset) {
         TopicImage topic = parts.matches() ? image.topic(UUID.fromString(parts.group(1))) : null;
         return topic == null
                 ? Optional.empty()
-                : Optional.of(new SegmentObject(new TopicPartition(topic.name(), Integer.parseInt(parts.group(2))), Long.parseLong(parts.group(3))));
+                : Optional.of(new SegmentObject(
+                        new TopicPartition(topic.name(), Integer.parseInt(parts.group(2))),
+                        Long.parseLong(parts.group(3))));
     }
 }

@@ -10,7 +10,7 @@ final class ServiceOracle implements Workload {
     private static final long POLL_MS = 50;
 
     private final SimulatedCluster cluster;
- private final SimulatedClientContext context;
+    private final SimulatedClientContext context;
     private final SimulatedInjector injector;
 
     /** The number of faults that had begun before the last probe. */
@@ -19,8 +19,8 @@ final class ServiceOracle implements Workload {
     private boolean isProbing;
 
     ServiceOracle(SimulatedCluster cluster, SimulatedInjector injector) {
- this.cluster = cluster;
- this.context = cluster.context();
+        this.cluster = cluster;
+        this.context = cluster.context();
         this.injector = injector;
     }
 
@@ -32,10 +32,11 @@ final class ServiceOracle implements Workload {
     /** Waits until a probe has succeeded since the last fault. */
     @Override
     public void stop() {
-        cluster.waiter().until(
-                Invariant.HEALTHY_SERVES,
-                () -> !isProbing && probedAfterFaults == injector.begunFaults(),
-                () -> "the cluster has not been healthy");
+        cluster.waiter()
+                .until(
+                        Invariant.HEALTHY_SERVES,
+                        () -> !isProbing && probedAfterFaults == injector.begunFaults(),
+                        () -> "the cluster has not been healthy");
     }
 
     void onHealthy() {
@@ -49,15 +50,14 @@ final class ServiceOracle implements Workload {
     private void watch(ServiceProbe probe, long healthyMs) {
         if (probe.isDone() || probedAfterFaults != injector.begunFaults()) {
             if (probe.isDone()) {
- context.world().coverage().count(Invariant.HEALTHY_SERVES);
- context.world().coverage().allows(Allowance.RETRY_IN_HEALTHY_CLUSTER, probe.hasRetried());
- }
- probe.cancel();
+                context.world().coverage().count(Invariant.HEALTHY_SERVES);
+                context.world().coverage().allows(Allowance.RETRY_IN_HEALTHY_CLUSTER, probe.hasRetried());
+            }
+            probe.cancel();
             isProbing = false;
         } else if (context.world().nowMs() > healthyMs + TIMEOUT_MS) {
-            throw Invariant.HEALTHY_SERVES.violation(
-                    "The cluster reported itself healthy at " + healthyMs + " ms, but " + TIMEOUT_MS
-                            + " ms later, without a fault, " + probe.lastFailure());
+            throw Invariant.HEALTHY_SERVES.violation("The cluster reported itself healthy at " + healthyMs + " ms, but "
+                    + TIMEOUT_MS + " ms later, without a fault, " + probe.lastFailure());
         } else {
             context.world().queue().in(SimulatedRun.us(POLL_MS), () -> watch(probe, healthyMs));
         }

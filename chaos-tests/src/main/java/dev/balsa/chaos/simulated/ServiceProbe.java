@@ -34,7 +34,7 @@ final class ServiceProbe extends RawClient {
     private final Deque<Runnable> steps = new ArrayDeque<>();
     private long sequence;
     private String lastFailure = "no response";
- private boolean hasRetried;
+    private boolean hasRetried;
 
     private ServiceProbe(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -59,10 +59,10 @@ final class ServiceProbe extends RawClient {
     }
 
     boolean hasRetried() {
- return hasRetried;
- }
+        return hasRetried;
+    }
 
- String lastFailure() {
+    String lastFailure() {
         return lastFailure;
     }
 
@@ -130,7 +130,7 @@ final class ServiceProbe extends RawClient {
     private <Q, S> void attempt(MethodDescriptor<Q, S> method, Q request, Function<S, PartitionError> error) {
         Consumer<String> failed = reason -> {
             hasRetried = true;
- lastFailure = method.getBareMethodName() + " failed with " + reason;
+            lastFailure = method.getBareMethodName() + " failed with " + reason;
             endTurn();
         };
         call(

@@ -38,13 +38,13 @@ final class ShareGroupWorkload implements Workload {
     private @Nullable String violation;
 
     ShareGroupWorkload(SimulatedCluster cluster) {
- this.context = cluster.context();
- this.machines = cluster.machines();
+        this.context = cluster.context();
+        this.machines = cluster.machines();
         this.random = context.world().random(GROUP);
     }
 
     @Override
- public void start() {
+    public void start() {
         for (int count = random.between(1, 5); count > 0; count--) {
             clients.add(new Client("member-" + count));
         }
@@ -71,7 +71,7 @@ final class ShareGroupWorkload implements Workload {
         waiter.until(
                 INVARIANT, () -> clients.stream().allMatch(client -> client.hasLeft), () -> "a member cannot leave");
         if (violation != null) {
-            throw INVARIANT.violation( violation);
+            throw INVARIANT.violation(violation);
         }
     }
 
@@ -132,7 +132,9 @@ final class ShareGroupWorkload implements Workload {
             epoch = assignment.memberEpoch();
             assigned = assignment.partitions();
             // The partitions are withheld until the coordinator knows their queue.
-            if (!assigned.isEmpty() && !context.workload().rollbacks().isActive() && (!byEpoch.computeIfAbsent(epoch, _ -> assigned).equals(assigned) || epoch < byEpoch.lastKey())) {
+            if (!assigned.isEmpty()
+                    && !context.workload().rollbacks().isActive()
+                    && (!byEpoch.computeIfAbsent(epoch, _ -> assigned).equals(assigned) || epoch < byEpoch.lastKey())) {
                 violation = id + " received " + assignment + " after " + byEpoch;
             }
         }

@@ -59,7 +59,9 @@ final class ShortExpiryWorkload implements Workload {
         cluster.addOptions(Map.of(
                 "producer.id.expiration.ms", Long.toString(expiry.options().producerMs()),
                 "transactional.id.expiration.ms", Long.toString(expiry.options().transactionalIdMs())));
-        cluster.machines().forEach(machine -> machine.setOffsetRetention(Duration.ofMillis(expiry.options().offsetsMs())));
+        cluster.machines()
+                .forEach(machine -> machine.setOffsetRetention(
+                        Duration.ofMillis(expiry.options().offsetsMs())));
     }
 
     /** Well above the tolerance of the clocks, and within the length of a fault. */
@@ -70,7 +72,8 @@ final class ShortExpiryWorkload implements Workload {
     @Override
     public void setUp() {
         expiry.watchClocks();
-        Map<String, String> configs = new TreeMap<>(cluster.has(Feature.TIERING) ? TieredTopics.configs(700, 300) : Map.of());
+        Map<String, String> configs =
+                new TreeMap<>(cluster.has(Feature.TIERING) ? TieredTopics.configs(700, 300) : Map.of());
         configs.putAll(options.configs());
         cluster.createTopic(topic, configs);
     }
@@ -79,10 +82,15 @@ final class ShortExpiryWorkload implements Workload {
     public void start() {
         for (int i = 1; i <= TRANSACTORS; i++) {
             String id = TOPIC + "-txn-" + i;
-            expiring.add(clients.start(process -> new ExpiringTransactor(process, topic, expiry, records, id), 1, MAX_PAUSE_MS));
+            expiring.add(clients.start(
+                    process -> new ExpiringTransactor(process, topic, expiry, records, id), 1, MAX_PAUSE_MS));
         }
         expiring.add(clients.start(process -> new ExpiringProducer(process, topic, expiry, records), 1, MAX_PAUSE_MS));
-        expiring.add(clients.start(process -> new ExpiringCommitter(process, topic, expiry, cluster.main().topic()), 1, MAX_PAUSE_MS));
+        expiring.add(clients.start(
+                process -> new ExpiringCommitter(
+                        process, topic, expiry, cluster.main().topic()),
+                1,
+                MAX_PAUSE_MS));
         scanner = clients.start(process -> new RetentionScanner(process, topic, retention), 300, 1_200);
         reader = clients.start(process -> new ExpiringReader(process, topic, retention, records), 100, 600);
     }
@@ -109,7 +117,8 @@ final class ShortExpiryWorkload implements Workload {
                 () -> committed.wasStableSince(idleMs) && uncommitted.hasScannedSince(idleMs),
                 () -> "the last stable offset of " + TOPIC + " has not reached the end");
         if (!topic.coverage().allows(Allowance.EXPIRY_PAUSED, !expiry.canAwaitExpiry())) {
-            expiring.forEach(client -> waiter.until(Invariant.STATE_EXPIRY, client.get()::hasExpired, client.get()::obstacle));
+            expiring.forEach(
+                    client -> waiter.until(Invariant.STATE_EXPIRY, client.get()::hasExpired, client.get()::obstacle));
             waiter.until(Invariant.EXPIRY, uncommitted::hasEverythingExpired, () -> "records of " + TOPIC + " remain");
         }
         clients.stop();

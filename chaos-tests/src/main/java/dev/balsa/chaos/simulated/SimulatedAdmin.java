@@ -30,7 +30,7 @@ final class SimulatedAdmin extends RawClient {
     private final List<Waiter> waiters = new ArrayList<>();
 
     private boolean isRecovering;
- private Runnable healthListener = () -> {};
+    private Runnable healthListener = () -> {};
 
     SimulatedAdmin(ClientProcess process, WorkloadContext context, List<SimulatedMachine> machines) {
         super(process, context);
@@ -120,7 +120,8 @@ final class SimulatedAdmin extends RawClient {
                 .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
         StoreTakeover.askedFor(response, context)
                 .ifPresent(request -> call(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> {}, _ -> {}));
-        if (response.getHealthy() || context.coverage().allows(Allowance.WRONG_CLOCK_IN_HEALTH, reportsOnlyWrongClocks(response))) {
+        if (response.getHealthy()
+                || context.coverage().allows(Allowance.WRONG_CLOCK_IN_HEALTH, reportsOnlyWrongClocks(response))) {
             healthListener.run();
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
@@ -132,7 +133,8 @@ final class SimulatedAdmin extends RawClient {
             // A divergence may be found only after the script's recovery, and then take a majority with it.
             if (!isRecovering
                     && machines.size() > 3
-                    && response.getProblemsList().stream().anyMatch(problem -> problem.getMessage().contains("balsa cluster recover"))) {
+                    && response.getProblemsList().stream()
+                            .anyMatch(problem -> problem.getMessage().contains("balsa cluster recover"))) {
                 isRecovering = true;
                 recover(() -> isRecovering = false);
             }
@@ -163,7 +165,7 @@ final class SimulatedAdmin extends RawClient {
 
     private void failAfter(long deadlineMs, String message, Object cause) {
         if (process.nowMs() > deadlineMs) {
-            throw Invariant.LIVENESS.violation( message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
+            throw Invariant.LIVENESS.violation(message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
         }
     }
 

@@ -12,7 +12,11 @@ record SimulatedClientContext(
         SimulatedWorld world, SimulatedNetwork network, WorkloadContext workload, List<Integer> brokers) {
     /** Returns the context of clients of another cluster. */
     SimulatedClientContext on(List<SimulatedMachine> others) {
-        return new SimulatedClientContext(world, network, workload, others.stream().map(SimulatedMachine::host).toList());
+        return new SimulatedClientContext(
+                world,
+                network,
+                workload,
+                others.stream().map(SimulatedMachine::host).toList());
     }
 
     SimulatedClientProcess newProcess() {

@@ -49,8 +49,8 @@ record SimulatedCluster(
     /** Advances the time until the topic exists. */
     void createTopic(WorkloadContext topic, Map<String, String> configs) {
         Clients clients = new Clients(context);
-        Supplier<TopicCreator> creator =
-                clients.start(process -> new TopicCreator(process, topic, REPLICAS, configs), CREATE_PAUSE_MS, CREATE_PAUSE_MS);
+        Supplier<TopicCreator> creator = clients.start(
+                process -> new TopicCreator(process, topic, REPLICAS, configs), CREATE_PAUSE_MS, CREATE_PAUSE_MS);
         waiter.until(Invariant.LIVENESS, () -> creator.get().isCreated(), () -> topic.topic() + " is not created");
         clients.stop();
     }

@@ -48,7 +48,7 @@ final class SimulatedInjector {
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
     private final HistoryRecorder history;
- private final ClockErrors clocks;
+    private final ClockErrors clocks;
     private final List<SimulatedMachine> machines;
     private final LeaderWatcher watcher;
     private final Workloads workloads;
@@ -61,12 +61,12 @@ final class SimulatedInjector {
     private boolean isFinished;
 
     SimulatedInjector(SimulatedCluster cluster, LeaderWatcher watcher, Workloads workloads, SimulatedAdmin admin) {
- this.context = cluster.context();
+        this.context = cluster.context();
         this.world = context.world();
         this.network = context.network();
         this.history = cluster.main().history();
- this.clocks = cluster.clocks();
- this.machines = cluster.machines();
+        this.clocks = cluster.clocks();
+        this.machines = cluster.machines();
         this.watcher = watcher;
         this.workloads = workloads;
         this.admin = admin;
@@ -174,12 +174,14 @@ final class SimulatedInjector {
             return;
         }
         switch (kind) {
-            case STRAY_COPY -> new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
+            case STRAY_COPY ->
+                new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
             case RESTART -> restart(brokers, planned.durationMs(), healed);
             case ROLLING_RESTART -> restartInTurn(brokers, healed);
             case BIT_FLIP, TRUNCATE -> corruption.run(planned, machine(brokers.getFirst()), healed);
             case STORE_HANG -> HungStoreProbe.run(context, planned.durationMs(), inject(planned, brokers), healed);
-            case OBJECT_CORRUPTION -> new ObjectCorruption(context, machine(1).store().bucket(), planned).run(healed);
+            case OBJECT_CORRUPTION ->
+                new ObjectCorruption(context, machine(1).store().bucket(), planned).run(healed);
             default -> {
                 Runnable undo = inject(planned, brokers);
                 world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
@@ -201,7 +203,10 @@ final class SimulatedInjector {
                     done.run();
                 }
             };
-            supervisor.stop(broker, machine -> machine.shutDown(SHUTDOWN_CRASH_PROBABILITY, () -> world.queue().in(SimulatedRun.us(downMs), start)));
+            supervisor.stop(
+                    broker,
+                    machine -> machine.shutDown(
+                            SHUTDOWN_CRASH_PROBABILITY, () -> world.queue().in(SimulatedRun.us(downMs), start)));
         }
     }
 
@@ -209,7 +214,10 @@ final class SimulatedInjector {
         if (brokers.isEmpty()) {
             done.run();
         } else {
-            restart(brokers.subList(0, 1), /* downMs= */ 100, () -> admin.whenHealthy(false, () -> restartInTurn(brokers.subList(1, brokers.size()), done)));
+            restart(
+                    brokers.subList(0, 1),
+                    /* downMs= */ 100,
+                    () -> admin.whenHealthy(false, () -> restartInTurn(brokers.subList(1, brokers.size()), done)));
         }
     }
 
@@ -275,7 +283,7 @@ final class SimulatedInjector {
                 forEach(
                         brokers,
                         broker -> jumpClock(broker, fault.get(Parameter.JUMP_MS)),
- broker -> jumpClock(broker, -fault.get(Parameter.JUMP_MS)));
+                        broker -> jumpClock(broker, -fault.get(Parameter.JUMP_MS)));
             case LYING_SYNC -> forEach(brokers, broker -> machine(broker).lieAboutSyncs(), _ -> {});
             case CRASH_CLIENT -> {
                 workloads.records().crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
@@ -306,11 +314,11 @@ final class SimulatedInjector {
     }
 
     private void jumpClock(int broker, long ms) {
- machine(broker).jumpWallClock(ms);
- clocks.onJump(broker);
- }
+        machine(broker).jumpWallClock(ms);
+        clocks.onJump(broker);
+    }
 
- private static long errorMs(Fault wrongClock) {
+    private static long errorMs(Fault wrongClock) {
         return 1_000L * wrongClock.get(Parameter.ERROR_SECONDS);
     }
 
@@ -320,8 +328,8 @@ final class SimulatedInjector {
                 world.queue().in(REBOOT_US, stop(List.of(broker), SimulatedMachine::kill));
             }
             machine(broker).setClockError(errorMs(clock));
- }
- clocks.onChange();
+        }
+        clocks.onChange();
         return clock.is(Parameter.CORRECTED)
                 ? () -> brokers.forEach(broker -> machine(broker).setClockError(0))
                 : () -> {};

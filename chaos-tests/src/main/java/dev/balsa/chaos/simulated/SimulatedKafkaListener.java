@@ -29,13 +29,13 @@ record SimulatedKafkaListener(Server server) implements ListenerExtension.Bound 
             throws IOException {
         Consumer<Channel> listener =
                 KafkaListener.embedded(dependencies, new SimulatedExecutor(process, () -> HANDOVER_US));
-        return new SimulatedKafkaListener(
-                new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port())
-                        .addService(ServerServiceDefinition.builder(WireConnection.SERVICE)
-                                .addMethod(WireConnection.BYTES, (call, _) -> accept(call, listener))
-                                .build())
-                        .build()
-                        .start());
+        return new SimulatedKafkaListener(new SimulatedServer.Builder(
+                        network, process, endpoint.toString(), endpoint.port())
+                .addService(ServerServiceDefinition.builder(WireConnection.SERVICE)
+                        .addMethod(WireConnection.BYTES, (call, _) -> accept(call, listener))
+                        .build())
+                .build()
+                .start());
     }
 
     private static ServerCall.Listener<BytesValue> accept(

@@ -84,11 +84,11 @@ final class SimulatedMachine {
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
-    
+
     private long clockErrorMs;
     private Consumer<MetadataImage> imageWatcher = _ -> {};
     private long watchedVersion = -1;
- private ElectionListener electionListener = (_, _) -> {};
+    private ElectionListener electionListener = (_, _) -> {};
     private int syncDelayMs;
     private int starts;
 
@@ -266,10 +266,14 @@ final class SimulatedMachine {
 
     /** Returns the replicas of the process; empty while it is stopped or paused. */
     List<RaftGroup> runningReplicas() {
-        MultiRaftHost host =
-                process == null || process.isFrozen() || shutdown != null || platform == null || node == null || node.broker() == null
-                        ? null
-                        : platform.loops();
+        MultiRaftHost host = process == null
+                        || process.isFrozen()
+                        || shutdown != null
+                        || platform == null
+                        || node == null
+                        || node.broker() == null
+                ? null
+                : platform.loops();
         return host == null ? List.of() : host.groups();
     }
 
@@ -284,8 +288,6 @@ final class SimulatedMachine {
                 .map(RaftGroup::status)
                 .anyMatch(status -> !status.configuration().isVoter(status.self()));
     }
-
-    
 
     int awakeReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
@@ -308,7 +310,9 @@ final class SimulatedMachine {
 
     /** Whether the broker runs, and has verified all its segments since it started. */
     boolean hasScrubbed() {
-        return !runningReplicas().isEmpty() && Objects.requireNonNull(platform).stores().stream().allMatch(store -> store.stats().scrubPasses() > 0);
+        return !runningReplicas().isEmpty()
+                && Objects.requireNonNull(platform).stores().stream()
+                        .allMatch(store -> store.stats().scrubPasses() > 0);
     }
 
     /** Offers the reason of each failed start to the handler. If it returns true, the failure is expected. */
@@ -367,7 +371,8 @@ final class SimulatedMachine {
 
     private void open(SimulatedProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
-        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener);
+        SimulatedPlatform runsOn =
+                new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
@@ -458,7 +463,8 @@ final class SimulatedMachine {
             } else if (!hasJournal && reason.contains("No space left on device")) {
                 // A new broker cannot create its journal on a full disk. It must start once there is space.
                 world.queue().in(RESTART_DELAY_US, this::start);
-            } else if (mistake == Misconfiguration.NONE && !(reason.startsWith(FAILED_START) && startFailureHandler.test(reason))) {
+            } else if (mistake == Misconfiguration.NONE
+                    && !(reason.startsWith(FAILED_START) && startFailureHandler.test(reason))) {
                 exitListener.onExit(this, reason);
             }
         } else if (isShutDown) {
@@ -487,7 +493,7 @@ final class SimulatedMachine {
         // Each iteration handles a bounded number of events; the rest run at the same simulated time.
         for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
             if (iterations == MAX_ITERATIONS) {
-                throw Invariant.LIVENESS.violation( "the event loop of broker " + id + " never becomes idle");
+                throw Invariant.LIVENESS.violation("the event loop of broker " + id + " never becomes idle");
             }
         }
         // An idle journal pass changed nothing, so it cannot have caused new writes.
@@ -535,7 +541,11 @@ final class SimulatedMachine {
             afterCrash = null;
         }
         if (shutdown != null) {
-            world.coverage().count(isShutDown && !disk.isCut() ? Coverage.Event.SHUTDOWNS_COMPLETED : Coverage.Event.SHUTDOWNS_INTERRUPTED);
+            world.coverage()
+                    .count(
+                            isShutDown && !disk.isCut()
+                                    ? Coverage.Event.SHUTDOWNS_COMPLETED
+                                    : Coverage.Event.SHUTDOWNS_INTERRUPTED);
         }
         shutdown = null;
         isShutDown = false;
@@ -650,21 +660,21 @@ final class SimulatedMachine {
 
     /** Fails the run if the node quarantined a data directory that was never rolled back. */
     void checkQuarantine() {
- world.coverage().count(Invariant.NO_FALSE_ROLLBACK, mayBeRolledBack ? 0 : 1);
+        world.coverage().count(Invariant.NO_FALSE_ROLLBACK, mayBeRolledBack ? 0 : 1);
         if (!mayBeRolledBack
                 && disk.exists(QUARANTINE)
                 && !disk.list(QUARANTINE).isEmpty()) {
-            throw Invariant.NO_FALSE_ROLLBACK.violation( "broker " + id + " quarantined an intact data directory");
+            throw Invariant.NO_FALSE_ROLLBACK.violation("broker " + id + " quarantined an intact data directory");
         }
     }
 
     /** Allows a quarantine until the next {@link #wipe}. */
- void expectQuarantine() {
- checkQuarantine();
- mayBeRolledBack = true;
- }
+    void expectQuarantine() {
+        checkQuarantine();
+        mayBeRolledBack = true;
+    }
 
- void wipe() {
+    void wipe() {
         checkQuarantine();
         mayBeRolledBack = false;
         hasJournal = false;
@@ -723,13 +733,12 @@ final class SimulatedMachine {
 
     void jumpWallClock(long ms) {
         wallOffsetMs += ms;
-        
     }
 
     /** Returns by how much the wall clock is ahead of the true time. */
- long clockErrorMs() {
- return wallOffsetMs + clockErrorMs;
- }
+    long clockErrorMs() {
+        return wallOffsetMs + clockErrorMs;
+    }
 
     /** Sets the lasting error of the wall clock, to which jumps add. */
     void setClockError(long ms) {

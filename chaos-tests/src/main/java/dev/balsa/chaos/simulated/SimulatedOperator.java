@@ -20,14 +20,14 @@ final class SimulatedOperator {
     private static final double CRASH_PROBABILITY = 0.4;
 
     private final SimulatedClientContext context;
- private final SimulatedWorld world;
+    private final SimulatedWorld world;
     private final SimulatedSupervisor supervisor;
     private final SimulatedAdmin admin;
     private final Randomness random;
 
     SimulatedOperator(SimulatedClientContext context, SimulatedSupervisor supervisor, SimulatedAdmin admin) {
         this.context = context;
- this.world = context.world();
+        this.world = context.world();
         this.supervisor = supervisor;
         this.admin = admin;
         this.random = world.random("operator");
@@ -74,8 +74,8 @@ final class SimulatedOperator {
             case BACK_UP -> machine.backUp();
             case RESTORE -> machine.restore();
             case DELETE_STATE -> machine.deleteState();
- case CUT_OFF -> forEachLink(broker, context.network()::cut);
- case RECONNECT -> forEachLink(broker, context.network()::heal);
+            case CUT_OFF -> forEachLink(broker, context.network()::cut);
+            case RECONNECT -> forEachLink(broker, context.network()::heal);
         }
         if ((action == Action.WIPE || action == Action.RESTORE) && random.chance(CRASH_PROBABILITY)) {
             supervisor.crashDuringStartup(broker, random.between(1, OperatorPlan.BOOTSTRAP_STEPS));

@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param lines receives every event as text; may be null
  */
 public record SimulatedOptions(
-        int brokers, Set<Feature> required, boolean drawsOthers, @Nullable Plan plan, @Nullable Consumer<String> lines) {
+        int brokers,
+        Set<Feature> required,
+        boolean drawsOthers,
+        @Nullable Plan plan,
+        @Nullable Consumer<String> lines) {
     /** The random mix. */
     public static final SimulatedOptions DEFAULT = new SimulatedOptions(0, Set.of(), true, null, null);
 

@@ -55,7 +55,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final StateStores state;
     private final Randomness random;
     private final @Nullable FaultyStore store;
- private final SimulatedMachine.ElectionListener elections;
+    private final SimulatedMachine.ElectionListener elections;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
@@ -66,9 +66,9 @@ final class SimulatedPlatform implements BrokerPlatform {
             StateStores state,
             Randomness random,
             @Nullable FaultyStore store,
- SimulatedMachine.ElectionListener elections) {
- this.store = store;
- this.elections = elections;
+            SimulatedMachine.ElectionListener elections) {
+        this.store = store;
+        this.elections = elections;
         this.world = world;
         this.network = network;
         this.process = process;
@@ -147,7 +147,8 @@ final class SimulatedPlatform implements BrokerPlatform {
     public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork brokerNetwork) {
         HostDependencies filtered = new HostDependencies(
                 dependencies.store(),
-                new ElectionObserver(new MetadataFilter(dependencies.transport(), network, process.host()), this::onElected),
+                new ElectionObserver(
+                        new MetadataFilter(dependencies.transport(), network, process.host()), this::onElected),
                 dependencies.clock(),
                 dependencies.random(),
                 dependencies.blockingIo(),

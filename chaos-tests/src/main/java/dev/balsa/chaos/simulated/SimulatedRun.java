@@ -82,7 +82,10 @@ public final class SimulatedRun {
         WorkloadContext main = WorkloadContext.of(history, TOPIC, PARTITIONS, GROUP, world.coverage());
         BackupLoad backups = features.contains(Feature.BACKUPS) ? new BackupLoad(main, world::nowMs) : null;
         var context = new SimulatedClientContext(
-                world, network, backups == null ? main : backups.context(), machines.stream().map(SimulatedMachine::id).toList());
+                world,
+                network,
+                backups == null ? main : backups.context(),
+                machines.stream().map(SimulatedMachine::id).toList());
         cluster = new SimulatedCluster(context, machines, features, new ClockErrors(machines), new Waiter(world));
         if (world.random("balance").chance(0.5)) {
             cluster.addOptions(Map.of("leader.rebalance.delay.ms", "2000"));
@@ -169,7 +172,10 @@ public final class SimulatedRun {
     static long bootstrap(long seed, SimulatedOptions options) {
         SimulatedRun run = new SimulatedRun(seed, options);
         run.formCluster();
-        return run.cluster.machines().stream().mapToLong(SimulatedMachine::startupOperations).max().orElseThrow();
+        return run.cluster.machines().stream()
+                .mapToLong(SimulatedMachine::startupOperations)
+                .max()
+                .orElseThrow();
     }
 
     private SimulatedResult run() {
@@ -196,7 +202,9 @@ public final class SimulatedRun {
                 world.queue().events(),
                 world.nowMs(),
                 world.trace().hash(),
-                cluster.machines().stream().mapToLong(SimulatedMachine::copiedBytes).sum(),
+                cluster.machines().stream()
+                        .mapToLong(SimulatedMachine::copiedBytes)
+                        .sum(),
                 world.coverage(),
                 history,
                 checkResult,

@@ -81,7 +81,8 @@ final class SimulatedShutdown implements ShutdownWaits {
             problems.add("left " + disk.openHandles() + " files open");
         }
         if (!problems.isEmpty()) {
-            throw Invariant.SHUTDOWN.violation("In its shutdown, broker " + process.host() + " " + String.join(", ", problems));
+            throw Invariant.SHUTDOWN.violation(
+                    "In its shutdown, broker " + process.host() + " " + String.join(", ", problems));
         }
     }
 }

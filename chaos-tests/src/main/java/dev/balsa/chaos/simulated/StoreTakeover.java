@@ -21,9 +21,11 @@ final class StoreTakeover {
                 .map(warning -> COMMAND.matcher(warning.getMessage()))
                 .filter(Matcher::find)
                 .findFirst()
-                .filter(_ -> context.coverage().allows(Allowance.STORE_TAKEOVER, context.rollbacks().hasBegun()))
+                .filter(_ -> context.coverage()
+                        .allows(Allowance.STORE_TAKEOVER, context.rollbacks().hasBegun()))
                 .map(command -> {
-                    var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+                    var request =
+                            AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
                     request.addChangesBuilder().setName(command.group(1)).setValue(command.group(2));
                     return request.build();
                 });

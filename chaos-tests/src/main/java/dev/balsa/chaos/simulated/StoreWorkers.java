@@ -43,10 +43,11 @@ final class StoreWorkers extends ThreadlessExecutor {
     private void occupy(FaultyStore.Hang hang) {
         idleThreads--;
         store.bucket().coverage().count(Coverage.Event.FULL_STORE_POOLS, idleThreads == 0 ? 1 : 0);
-        var _ = hang.end().thenRun(() -> process.in(0, () -> {
-            hang.call().fail();
-            idleThreads++;
-            runQueued();
-        }));
+        var _ = hang.end()
+                .thenRun(() -> process.in(0, () -> {
+                    hang.call().fail();
+                    idleThreads++;
+                    runQueued();
+                }));
     }
 }

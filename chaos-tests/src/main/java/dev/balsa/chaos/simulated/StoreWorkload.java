@@ -39,7 +39,9 @@ final class StoreWorkload implements Workload {
     public void settle() {
         if (cluster.main().rollbacks().hasBegun()) {
             Clients clients = new Clients(cluster.context());
-            ReturnedRecordsCleaner cleaner = clients.start(process -> new ReturnedRecordsCleaner(process, cluster, bucket), 1, 1).get();
+            ReturnedRecordsCleaner cleaner = clients.start(
+                            process -> new ReturnedRecordsCleaner(process, cluster, bucket), 1, 1)
+                    .get();
             cluster.waiter().until(Invariant.LIVENESS, cleaner::isDone, cleaner::obstacle);
             clients.stop();
         }
@@ -48,7 +50,12 @@ final class StoreWorkload implements Workload {
     @Override
     public void check() {
         Clients clients = new Clients(cluster.context());
-        BucketAudit audit = clients.start(process -> new BucketAudit(process, cluster.main(), bucket, cluster.machines(), rolledBackTopics), 1, 1).get();
+        BucketAudit audit = clients.start(
+                        process ->
+                                new BucketAudit(process, cluster.main(), bucket, cluster.machines(), rolledBackTopics),
+                        1,
+                        1)
+                .get();
         cluster.waiter().until(Invariant.AT_REST, audit::isDone, audit::finding);
         clients.stop();
     }

@@ -77,7 +77,7 @@ final class StrayCopy {
                 contactMs,
                 () -> probe(context, "in the live cluster", () -> {
                     site.forEach(SimulatedMachine::kill);
- context.world().coverage().count(Invariant.STRAY_COPY);
+                    context.world().coverage().count(Invariant.STRAY_COPY);
                     done.run();
                 }));
     }
@@ -96,7 +96,7 @@ final class StrayCopy {
         if (condition.getAsBoolean()) {
             then.run();
         } else if (context.world().nowMs() > deadlineMs) {
-            throw Invariant.STRAY_COPY.violation( "After " + TIMEOUT_MS + " ms, " + obstacle.get());
+            throw Invariant.STRAY_COPY.violation("After " + TIMEOUT_MS + " ms, " + obstacle.get());
         } else {
             after(POLL_MS, () -> await(condition, obstacle, deadlineMs, then));
         }

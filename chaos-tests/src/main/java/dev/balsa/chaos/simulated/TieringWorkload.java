@@ -56,10 +56,12 @@ final class TieringWorkload implements Workload {
     @Override
     public void check() {
         long beganMs = cluster.world().nowMs();
-        cluster.waiter().until(
-                Invariant.LIVENESS,
-                () -> Objects.requireNonNull(admin).get().isFinished() && Objects.requireNonNull(scanner).get().hasScannedSince(beganMs),
-                () -> TOPIC + " is not readable");
+        cluster.waiter()
+                .until(
+                        Invariant.LIVENESS,
+                        () -> Objects.requireNonNull(admin).get().isFinished()
+                                && Objects.requireNonNull(scanner).get().hasScannedSince(beganMs),
+                        () -> TOPIC + " is not readable");
         others.stop();
     }
 }

@@ -29,7 +29,8 @@ record Waiter(SimulatedWorld world) {
         poll(invariant, condition, obstacle, world.nowMs() + LIMIT_MS, then);
     }
 
-    private void poll(Invariant invariant, BooleanSupplier condition, Supplier<String> obstacle, long deadlineMs, Runnable then) {
+    private void poll(
+            Invariant invariant, BooleanSupplier condition, Supplier<String> obstacle, long deadlineMs, Runnable then) {
         if (condition.getAsBoolean()) {
             then.run();
         } else if (world.nowMs() > deadlineMs) {

@@ -22,7 +22,8 @@ record Workloads(RecordWorkload records, List<Workload> all) {
     static Workloads of(SimulatedCluster cluster, @Nullable BackupLoad backups) {
         Topics topics = topics(cluster);
         RecordWorkload records = new RecordWorkload(cluster, topics);
-        RetentionWorkload retention = RetentionWorkload.isIn(cluster.features()) ? new RetentionWorkload(cluster) : null;
+        RetentionWorkload retention =
+                RetentionWorkload.isIn(cluster.features()) ? new RetentionWorkload(cluster) : null;
         QueueWorkload queues = cluster.has(Feature.QUEUES) ? new QueueWorkload(cluster, topics.queues()) : null;
         List<Workload> all = new ArrayList<>(List.of(records));
         if (cluster.has(Feature.KAFKA)) {
@@ -89,11 +90,18 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         // No more members than partitions, so that a rejoining member takes a partition from another, which then sends
         // stale commits.
         var group = new Topics.Group(main.group(), main.partitions().size(), /* sessionMs= */ 3_000);
-        return new Topics(main, main.withTopic(main.topic() + "-idle", IDLE_PARTITIONS), moved, new CompactionLoad(main), queues, group);
+        return new Topics(
+                main,
+                main.withTopic(main.topic() + "-idle", IDLE_PARTITIONS),
+                moved,
+                new CompactionLoad(main),
+                queues,
+                group);
     }
 
     /** Names the topics, besides the main one, whose restores are compared with their originals. */
-    private static void addSources(BackupLoad backups, SimulatedCluster cluster, Topics topics, @Nullable RetentionWorkload retention) {
+    private static void addSources(
+            BackupLoad backups, SimulatedCluster cluster, Topics topics, @Nullable RetentionWorkload retention) {
         if (cluster.has(Feature.IDLE)) {
             backups.add(topics.idle(), false);
         }
@@ -101,7 +109,8 @@ record Workloads(RecordWorkload records, List<Workload> all) {
             backups.add(topics.main().withTopic(TieringWorkload.TOPIC, 1), false);
         }
         if (retention != null) {
-            RetentionWorkload.TOPICS.forEach(name -> backups.add(topics.main().withTopic(name, 1), retention.mayBeCompacted(name)));
+            RetentionWorkload.TOPICS.forEach(
+                    name -> backups.add(topics.main().withTopic(name, 1), retention.mayBeCompacted(name)));
         }
         if (cluster.has(Feature.COMPACTION)) {
             backups.add(topics.compaction());

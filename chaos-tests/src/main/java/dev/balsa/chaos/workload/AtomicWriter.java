@@ -43,8 +43,8 @@ final class AtomicWriter extends RawClient {
             new RawOffsets(this, id).fetchStable(isStable -> endTurn());
         } else {
             TopicPartition input = random.pick(context.partitions());
- OptionalLong position = context.inputs().next(id, input);
- write(input, position, position.isEmpty() || !random.chance(MISMATCH_CHANCE));
+            OptionalLong position = context.inputs().next(id, input);
+            write(input, position, position.isEmpty() || !random.chance(MISMATCH_CHANCE));
             calls.deliverDelayed();
         }
     }
@@ -62,21 +62,25 @@ final class AtomicWriter extends RawClient {
                 .setTimeoutMs(TransactionLoad.TIMEOUT_MS);
         List<PendingOperation> sends = new ArrayList<>();
         List<TopicPartition> outputs = context.somePartitions(random, TransactionLoad.MAX_PARTITIONS);
- for (TopicPartition partition : outputs) {
+        for (TopicPartition partition : outputs) {
             long[] values = context.nextValues(random.between(1, 3));
             PartitionWrite.Builder write = RawProduce.write(partition, values);
             request.addWrites(number % 2 == 0 ? byKey(write, partition) : write);
             // Not idempotent, because an attempt that aborts leaves a copy of the records.
             sends.add(invoke(new Request.Send(partition.toString(), AckLevel.ALL, false, values, number)));
         }
-        Optional<PendingOperation> offsets = position.stream().boxed().findFirst().map(next -> {
-            OffsetCommit.Builder offset = request.getOffsetsBuilder().setGroup(id).addOffsetsBuilder();
-            offset.setTarget(RawProduce.wire(input)).setOffset(next);
-            if (!commit) {
-                offset.setExpectedOffset(IMPOSSIBLE_OFFSET);
-            }
-            return invoke(new Request.SendOffsets(number, id, Map.of(input.toString(), next)));
-        });
+        Optional<PendingOperation> offsets = position.stream()
+                .boxed()
+                .findFirst()
+                .map(next -> {
+                    OffsetCommit.Builder offset =
+                            request.getOffsetsBuilder().setGroup(id).addOffsetsBuilder();
+                    offset.setTarget(RawProduce.wire(input)).setOffset(next);
+                    if (!commit) {
+                        offset.setExpectedOffset(IMPOSSIBLE_OFFSET);
+                    }
+                    return invoke(new Request.SendOffsets(number, id, Map.of(input.toString(), next)));
+                });
         PendingOperation end = invoke(new Request.EndTransaction(number, commit));
         calls.call(
                 TransactionServiceGrpc.getWriteTransactionMethod(),
@@ -84,7 +88,9 @@ final class AtomicWriter extends RawClient {
                 response -> {
                     for (int i = 0; i < sends.size(); i++) {
                         sends.get(i).succeeded(sent(response.getWrites(i)));
- context.inputs().onAppended(outputs.get(i), response.getWrites(i).getLastOffset());
+                        context.inputs()
+                                .onAppended(
+                                        outputs.get(i), response.getWrites(i).getLastOffset());
                     }
                     offsets.ifPresent(operation -> operation.succeeded(new Response.Done()));
                     end.succeeded(new Response.Done());

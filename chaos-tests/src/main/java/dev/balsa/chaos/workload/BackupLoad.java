@@ -127,7 +127,8 @@ public final class BackupLoad {
 
     /** Records how a restore differs from its original. */
     void reportComparison(String backupId, String subject, List<String> wrong) {
-        if (!coverage.allows(Allowance.ROLLED_BACK_OPERATION, main.rollbacks().isActive() || mayBeRolledBack(backupId))) {
+        if (!coverage.allows(
+                Allowance.ROLLED_BACK_OPERATION, main.rollbacks().isActive() || mayBeRolledBack(backupId))) {
             report(backupId, subject, wrong);
         }
     }

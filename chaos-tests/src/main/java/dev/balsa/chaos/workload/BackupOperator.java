@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 public final class BackupOperator extends ScriptedClient {
     private final BackupLoad load;
     private final SequencedSet<String> listed = new LinkedHashSet<>();
-    
+
     private List<Backup> backups = List.of();
     private long lastStatusMs = Long.MIN_VALUE;
     private int requests;
@@ -119,7 +119,7 @@ public final class BackupOperator extends ScriptedClient {
             hasListingProblems = response.getProblemsCount() > 0;
             for (Backup backup : backups) {
                 listed.add(backup.getBackupId());
- if (load.onBackupListed(backup.getBackupId(), process.nowMs())) {
+                if (load.onBackupListed(backup.getBackupId(), process.nowMs())) {
                     load.coverage.count(
                             backup.getScheduled() ? Coverage.Event.SCHEDULED_BACKUPS : Coverage.Event.BACKUPS);
                 }

@@ -66,7 +66,7 @@ final class CutLedger implements HistoryRecorder {
     private long offsetRetentionMs = NEVER;
 
     CutLedger(HistoryRecorder history, LongSupplier nowMs, Rollbacks rollbacks, Coverage coverage) {
- this.rollbacks = rollbacks;
+        this.rollbacks = rollbacks;
         this.history = history;
         this.nowMs = nowMs;
         this.coverage = coverage;
@@ -91,20 +91,20 @@ final class CutLedger implements HistoryRecorder {
 
     private void onOffsetsSent(String group, Map<String, Long> offsets) {
         groups.add(group);
-        offsets.forEach((partition, offset) ->
-                sentMs.computeIfAbsent(new Slot(group, partition), _ -> new HashMap<>()).putIfAbsent(offset, nowMs.getAsLong()));
+        offsets.forEach((partition, offset) -> sentMs.computeIfAbsent(new Slot(group, partition), _ -> new HashMap<>())
+                .putIfAbsent(offset, nowMs.getAsLong()));
     }
 
     @Override
     public synchronized void succeeded(int process, long operation, Request request, Response response) {
         if (!rollbacks.isActive()) {
- onAcknowledged(request, response, nowMs.getAsLong());
- }
- history.succeeded(process, operation, request, response);
- }
+            onAcknowledged(request, response, nowMs.getAsLong());
+        }
+        history.succeeded(process, operation, request, response);
+    }
 
- private void onAcknowledged(Request request, Response response, long timeMs) {
- switch (request) {
+    private void onAcknowledged(Request request, Response response, long timeMs) {
+        switch (request) {
             case Request.Send send
             when response instanceof Response.Sent sent && sent.reached() == AckLevel.ALL ->
                 Arrays.stream(sent.offsets())
@@ -116,19 +116,17 @@ final class CutLedger implements HistoryRecorder {
                                         new Slot(commit.group(), partition), _ -> new ArrayList<>())
                                 .add(new Acknowledged(partition, offset, timeMs)));
             default -> {}
- }
- }
+        }
+    }
 
     @Override
     public synchronized void event(HistoryEvent event) {
         if (event instanceof HistoryEvent.Expiry expiry) {
             offsetRetentionMs = expiry.offsetsMs();
         }
-        
+
         history.event(event);
     }
-
-    
 
     private Transaction transaction(long number) {
         return transactions.computeIfAbsent(number, _ -> new Transaction(nowMs.getAsLong()));
@@ -165,8 +163,8 @@ final class CutLedger implements HistoryRecorder {
             if (shown == transaction.values().count()) {
                 coverage.count(Coverage.Event.TRANSACTIONS_RESTORED);
             } else if (coverage.allows(Allowance.TORN_BY_ROLLBACK, shown > 0 && transaction.mayBeTorn(rollbacks))) {
- // The original may have the same parts.
- } else if (shown > 0) {
+                // The original may have the same parts.
+            } else if (shown > 0) {
                 wrong.add("transaction " + number + " is torn: " + shown + " of its records are committed");
             } else if (transaction.committedMs < beganMs) {
                 wrong.add("transaction " + number + " is missing, although it committed before the backup");
@@ -211,7 +209,8 @@ final class CutLedger implements HistoryRecorder {
             long found = offsets.getOrDefault(partition, -1L);
             long ageMs = endedMs - sentMs.getOrDefault(slot, Map.of()).getOrDefault(lowest, endedMs);
             boolean hasExpired = found < 0 && lowest >= 0 && ageMs >= offsetRetentionMs;
-            if (!coverage.allows(Allowance.OFFSETS_EXPIRED_WHEN_IDLE, hasExpired) && (found < lowest || found > highest)) {
+            if (!coverage.allows(Allowance.OFFSETS_EXPIRED_WHEN_IDLE, hasExpired)
+                    && (found < lowest || found > highest)) {
                 wrong.add(group + " has offset " + found + " for " + partition + ", not " + lowest + " to " + highest);
             }
         });

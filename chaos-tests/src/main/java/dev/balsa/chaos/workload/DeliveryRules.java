@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param misdated the periods in which a leader may have taken over with a wrong cluster time
  * @param sessionLosses one period for each request of a share session whose response may have been lost
  */
-record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated, List<Period> sessionLosses, Coverage coverage) {
+record DeliveryRules(
+        QueueSpec queue, int deliveryLimit, List<Period> misdated, List<Period> sessionLosses, Coverage coverage) {
     record Period(long fromMs, long toMs) {
         boolean overlaps(long startMs, long endMs) {
             return fromMs <= endMs && toMs >= startMs;
@@ -65,9 +66,10 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated, 
                 conflict(attempt, later).ifPresent(rule -> wrong.add(rule + ": " + later + " follows " + attempt));
             }
             if (i > 0) {
- Optional.ofNullable(attempts.get(i - 1).allowanceToEndBy(attempt.returnedMs)).ifPresent(coverage::count);
- }
- if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
+                Optional.ofNullable(attempts.get(i - 1).allowanceToEndBy(attempt.returnedMs))
+                        .ifPresent(coverage::count);
+            }
+            if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
                 wrong.add("delivery count: " + attempt + " follows " + attempts.get(i - 1));
             }
         }
@@ -83,7 +85,8 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated, 
         } else if (earlier.hasReceipt() && earlier.isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE)) {
             long delayMs = earlier.decision().hasDelayMs() ? earlier.decision().getDelayMs() : QueueLoad.BACKOFF_MS;
             long waitedMs = later.returnedMs - earlier.decidedMs();
-            boolean isMisdated = misdated.stream().anyMatch(period -> period.overlaps(earlier.decidedMs(), later.returnedMs));
+            boolean isMisdated =
+                    misdated.stream().anyMatch(period -> period.overlaps(earlier.decidedMs(), later.returnedMs));
             if (waitedMs < delayMs
                     && !coverage.allows(Allowance.TIMER_TOLERANCE, waitedMs >= delayMs * 95 / 100)
                     && !coverage.allows(Allowance.DELAY_AFTER_CLOCK_JUMP, isMisdated)) {
@@ -100,8 +103,12 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated, 
         if (unseen <= 0 || lockedMs >= unseen * QueueAttempt.MIN_LOCK_MS) {
             return false;
         }
-        long lostSessions = sessionLosses.stream().filter(loss -> loss.overlaps(earlier.invokedMs, next.returnedMs)).count();
+        long lostSessions = sessionLosses.stream()
+                .filter(loss -> loss.overlaps(earlier.invokedMs, next.returnedMs))
+                .count();
         return !coverage.allows(Allowance.UNLOCKED_BY_LIBRARY, queue.hasLibraries())
-                && !coverage.allows(Allowance.ATTEMPT_LOST_WITH_SESSION, lockedMs >= (unseen - lostSessions) * QueueAttempt.MIN_LOCK_MS);
+                && !coverage.allows(
+                        Allowance.ATTEMPT_LOST_WITH_SESSION,
+                        lockedMs >= (unseen - lostSessions) * QueueAttempt.MIN_LOCK_MS);
     }
 }

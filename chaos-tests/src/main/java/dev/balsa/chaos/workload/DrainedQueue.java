@@ -68,7 +68,9 @@ final class DrainedQueue {
         Predicate<Position> isOld = position -> position.offset() < firstOffsets.applyAsLong(position.partition());
         records.keySet().removeIf(isOld);
         letters.keySet().removeIf(isOld);
-        return wrongRecords(attempts.stream().filter(attempt -> !isOld.test(attempt.position())).toList());
+        return wrongRecords(attempts.stream()
+                .filter(attempt -> !isOld.test(attempt.position()))
+                .toList());
     }
 
     private List<String> wrongRecords(List<QueueAttempt> attempts) {

@@ -72,9 +72,9 @@ public final class FinalKeyReader extends KeyReader {
                         .setToBroker(next.get())
                         .build(),
                 response -> {
- readStartMs = process.nowMs();
- read(next.get(), response.getLeaderEpoch(), 0, new ArrayList<>());
- },
+                    readStartMs = process.nowMs();
+                    read(next.get(), response.getLeaderEpoch(), 0, new ArrayList<>());
+                },
                 failure -> backOff());
     }
 
@@ -103,7 +103,8 @@ public final class FinalKeyReader extends KeyReader {
         List<String> wrong = topic.ledger().wrongKeys(all);
         // A read that outlasts a tombstone may see a value and miss its deletion, but not twice in the same way.
         boolean isSlow = !awaitsCompaction || process.nowMs() - readStartMs > topic.tombstoneLifetimeMs();
-        boolean isRepeated = context.coverage().allows(Allowance.SLOW_COMPACTED_READ, !wrong.isEmpty() && isSlow && !all.equals(previous));
+        boolean isRepeated = context.coverage()
+                .allows(Allowance.SLOW_COMPACTED_READ, !wrong.isEmpty() && isSlow && !all.equals(previous));
         previous = all;
         long liveKeys = all.stream()
                 .filter(record -> record.value() != KeyLedger.TOMBSTONE)

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyWriter extends RawClient {
     /** Marks the records of transactions, which a fetch does not. */
-    static final RecordHeader TRANSACTIONAL = RecordHeader.newBuilder().setKey("txn").build();
+    static final RecordHeader TRANSACTIONAL =
+            RecordHeader.newBuilder().setKey("txn").build();
 
     private static final int WINDOW_KEYS = 12;
     private static final int VALUES_PER_KEY = 40;
@@ -168,10 +169,10 @@ final class KeyWriter extends RawClient {
             boolean deletes = random.chance(TOMBSTONE_CHANCE);
             Record.Builder record = Record.newBuilder().setHasKey(true).setKey(ByteString.copyFromUtf8(key));
             if (isTransactional) {
- record.addHeaders(TRANSACTIONAL);
- }
- records.addRecords(
- deletes
+                record.addHeaders(TRANSACTIONAL);
+            }
+            records.addRecords(
+                    deletes
                             ? record.setNullValue(true)
                             : record.setValue(ByteString.copyFrom(RecordValue.encode(value))));
             batch.add(topic.ledger().onInvoked(key, deletes ? KeyLedger.TOMBSTONE : value, process.nowMs()));

@@ -99,7 +99,8 @@ public final class Load implements AutoCloseable {
                 addOtherClients(kind, sendsPerSecond);
             }
         }
-        if (kinds.stream().noneMatch(kind -> kind.writesRecords() && (kind != LoadKind.IDLE || idlePartitions.isEmpty()))) {
+        if (kinds.stream()
+                .noneMatch(kind -> kind.writesRecords() && (kind != LoadKind.IDLE || idlePartitions.isEmpty()))) {
             // The checkers need traffic on the main topic. Under another name, it hides no workload that is stuck.
             addRaw(RawWorkload.QUORUM_SENDER, LoadKind.RAW, Role.SENDER, sendsPerSecond);
         }
@@ -311,7 +312,8 @@ public final class Load implements AutoCloseable {
      * The period ends while no client runs, since a prefetching one dates all its deliveries from its start.
      */
     public void endRollback() throws IOException, InterruptedException {
-        List<ClientRunner> all = Stream.concat(senders.stream(), others.stream()).toList();
+        List<ClientRunner> all =
+                Stream.concat(senders.stream(), others.stream()).toList();
         all.forEach(ClientRunner::hold);
         try {
             while (all.stream().anyMatch(ClientRunner::hasClient)) {

@@ -92,7 +92,8 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
             if (!Objects.equals(copy, expected)
                     && !coverage.allows(
                             Allowance.COMPACTED_RESTORE,
-                            isCompacted && (expected == null || (copy == null && mayHaveRemoved(expected, original))))) {
+                            isCompacted
+                                    && (expected == null || (copy == null && mayHaveRemoved(expected, original))))) {
                 wrong.add((copy == null ? "lacks the" : "has another") + " record at offset " + offset);
             } else if (!isCompacted && committed.containsKey(offset) && !original.committed.containsKey(offset)) {
                 wrong.add("shows the aborted record at offset " + offset);

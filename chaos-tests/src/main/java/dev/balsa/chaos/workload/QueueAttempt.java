@@ -150,7 +150,8 @@ final class QueueAttempt {
     }
 
     /** Returns the allowance that a lock needs to have ended by this time, or null if it needs none. */
-    @Nullable Allowance allowanceToEndBy(long timeMs) {
+    @Nullable
+    Allowance allowanceToEndBy(long timeMs) {
         if (timeMs >= Math.min(decidedMs, lockedMs + QueueLoad.LOCK_MS)) {
             return null;
         } else if (!hasReceipt()) {

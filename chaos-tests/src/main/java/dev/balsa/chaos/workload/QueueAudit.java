@@ -41,7 +41,8 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
         }
         return drained.violationsOfNewRecords(
                 load.durableAttempts(ledger),
-                partition -> load.firstNewOffsets.getOrDefault(ledger.queue().partitions().get(partition), 0L));
+                partition -> load.firstNewOffsets.getOrDefault(
+                        ledger.queue().partitions().get(partition), 0L));
     }
 
     private void completeLifecycle(Runnable then) {
@@ -86,9 +87,16 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                         load.check(copy, QueueLoad.DELIVERY_LIMIT + 1);
                         load.coverage.count(
                                 Allowance.DELIVERY_AFTER_RESTORE,
-                                copy.attempts().stream().filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT).count());
-                        if (!load.coverage.allows(Allowance.ROLLED_BACK_OPERATION, load.jobs.rollbacks().hasBegun())) {
-                            load.report(queue, drained.violationsOfRestore(original.attempts(), copy.attempts(), beganMs, resultsEnd));
+                                copy.attempts().stream()
+                                        .filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT)
+                                        .count());
+                        if (!load.coverage.allows(
+                                Allowance.ROLLED_BACK_OPERATION,
+                                load.jobs.rollbacks().hasBegun())) {
+                            load.report(
+                                    queue,
+                                    drained.violationsOfRestore(
+                                            original.attempts(), copy.attempts(), beganMs, resultsEnd));
                         }
                         load.coverage.count(
                                 Coverage.Event.DELIVERIES_AFTER_RESTORES,
@@ -179,7 +187,12 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     load.deadLetters.partition(0),
                     Long.MAX_VALUE,
                     letters -> then.accept(new DrainedQueue(
-                            queue, state.getCounts(), logs, letters.all().tailMap(load.firstNewOffsets.getOrDefault(load.deadLetters.partition(0), 0L)).values())));
+                            queue,
+                            state.getCounts(),
+                            logs,
+                            letters.all()
+                                    .tailMap(load.firstNewOffsets.getOrDefault(load.deadLetters.partition(0), 0L))
+                                    .values())));
         }
     }
 }

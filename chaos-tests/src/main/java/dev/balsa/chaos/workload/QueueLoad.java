@@ -77,7 +77,7 @@ public final class QueueLoad {
     final Map<TopicPartition, Long> firstNewOffsets = new ConcurrentHashMap<>();
 
     public QueueLoad(WorkloadContext main, Cleanup cleanup, Set<Variant> variants) {
- this.coverage = main.coverage();
+        this.coverage = main.coverage();
         this.cleanup = cleanup;
         this.variants = Set.copyOf(variants);
         this.jobs = main.withOwnValues().withTopic(main.topic() + JOBS_SUFFIX, 2);
@@ -140,16 +140,19 @@ public final class QueueLoad {
                 .distinct()
                 .toList();
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-        partitions.forEach(partition ->
-                request.addPartitionsBuilder().setTarget(RawProduce.wire(partition)).setLatest(true));
+        partitions.forEach(partition -> request.addPartitionsBuilder()
+                .setTarget(RawProduce.wire(partition))
+                .setLatest(true));
         // The dead-letter topic comes first, so that it has no earlier record for a new one of the queues.
         client.ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), earlier -> {
             if (earlier.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
-                firstNewOffsets.put(partitions.getLast(), earlier.getOffsetsList().getLast().getOffset());
+                firstNewOffsets.put(
+                        partitions.getLast(), earlier.getOffsetsList().getLast().getOffset());
                 client.ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), later -> {
                     if (later.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
                         IntStream.range(0, partitions.size() - 1)
-                                .forEach(i -> firstNewOffsets.put(partitions.get(i), later.getOffsets(i).getOffset()));
+                                .forEach(i -> firstNewOffsets.put(
+                                        partitions.get(i), later.getOffsets(i).getOffset()));
                         client.rest();
                         then.run();
                     }
@@ -224,7 +227,8 @@ public final class QueueLoad {
         List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
         for (QueueLedger ledger : ledgers) {
             factories.addAll(Collections.nCopies(
-                    ledger.queue().hasLibraries() || variants.contains(Variant.SHARE_SESSIONS) ? 1 : 2, process -> new RawQueueWorker(process, this, ledger)));
+                    ledger.queue().hasLibraries() || variants.contains(Variant.SHARE_SESSIONS) ? 1 : 2,
+                    process -> new RawQueueWorker(process, this, ledger)));
         }
         return factories;
     }
@@ -286,14 +290,15 @@ public final class QueueLoad {
     void check(QueueLedger ledger, int deliveryLimit) {
         report(
                 ledger.queue(),
-                new DeliveryRules(ledger.queue(), deliveryLimit, misdated, ledger.sessionLosses(), coverage).violations(durableAttempts(ledger)));
+                new DeliveryRules(ledger.queue(), deliveryLimit, misdated, ledger.sessionLosses(), coverage)
+                        .violations(durableAttempts(ledger)));
     }
 
     /** Returns the deliveries of which no rollback can have lost a step. */
     List<QueueAttempt> durableAttempts(QueueLedger ledger) {
         return ledger.attempts().stream()
-.filter(attempt -> !jobs.rollbacks().overlaps(attempt.invokedMs, attempt.confirmedMs()))
-.toList();
+                .filter(attempt -> !jobs.rollbacks().overlaps(attempt.invokedMs, attempt.confirmedMs()))
+                .toList();
     }
 
     /** Records a consumer's own observation, unless a rollback may explain it. */

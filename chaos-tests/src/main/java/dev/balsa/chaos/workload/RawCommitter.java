@@ -12,7 +12,7 @@ import dev.balsa.client.TopicPartition;
  */
 final class RawCommitter extends RawClient {
     private int groups;
-    
+
     private int turn;
 
     RawCommitter(ClientProcess process, WorkloadContext context) {

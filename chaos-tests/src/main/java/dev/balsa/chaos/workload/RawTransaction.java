@@ -68,7 +68,7 @@ final class RawTransaction {
                         Appended appended = response.getResults(i).getAppended();
                         operations.get(i).succeeded(RawProduce.sent(appended));
                         firstOffsets.putIfAbsent(partitions.get(i), appended.getBaseOffset());
- client.context.inputs().onAppended(partitions.get(i), appended.getLastOffset());
+                        client.context.inputs().onAppended(partitions.get(i), appended.getLastOffset());
                     }
                     then.run();
                 },
@@ -135,7 +135,9 @@ final class RawTransaction {
         Map<String, Long> offsets = new TreeMap<>();
         for (TopicPartition partition : client.context.somePartitions(client.random, TransactionLoad.MAX_PARTITIONS)) {
             client.context.inputs().next(group, partition).ifPresent(offset -> {
-                request.addOffsetsBuilder().setTarget(RawProduce.wire(partition)).setOffset(offset);
+                request.addOffsetsBuilder()
+                        .setTarget(RawProduce.wire(partition))
+                        .setOffset(offset);
                 offsets.put(partition.toString(), offset);
             });
         }

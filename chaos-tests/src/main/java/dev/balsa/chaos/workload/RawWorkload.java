@@ -173,7 +173,8 @@ public enum RawWorkload {
             other(LoadKind.QUEUES, 10),
             simulated("queues", 1, 10, Feature.QUEUES)),
     GROUP_INSPECTOR(
-            one((process, topics) -> new GroupInspector(process, topics.main(), topics.group().id())),
+            one((process, topics) ->
+                    new GroupInspector(process, topics.main(), topics.group().id())),
             null,
             simulated("inspect", 1, 300, Feature.GROUPS));
 

@@ -50,7 +50,8 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
             load.coverage.count(Coverage.Event.RECORDS_RESTORED, restored.all().size());
             PartitionContents.read(original, from, restored.end(), expected -> {
                 original.rest();
-                List<String> wrong = new ArrayList<>(restored.differencesFrom(expected, source.isCompacted(), load.coverage));
+                List<String> wrong =
+                        new ArrayList<>(restored.differencesFrom(expected, source.isCompacted(), load.coverage));
                 if (keys != null) {
                     wrong.addAll(keys.wrongKeys(
                             KeyReader.reads(restored.committed().values()), load.beganMs(backupId), restored.end()));
@@ -93,7 +94,12 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
                 load.reportComparison(
                         backupId,
                         "offsets",
-                        load.ledger.wrongOffsets(topic, load.beganMs(backupId), load.listedMs(backupId), group, RawOffsets.offsets(response)));
+                        load.ledger.wrongOffsets(
+                                topic,
+                                load.beganMs(backupId),
+                                load.listedMs(backupId),
+                                group,
+                                RawOffsets.offsets(response)));
                 offsets(groups.subList(1, groups.size()), topic, then);
             }
         });

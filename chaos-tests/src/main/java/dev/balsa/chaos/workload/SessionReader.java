@@ -58,7 +58,7 @@ public final class SessionReader extends RawClient {
     private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
     private final Map<TopicPartition, Integer> sources = new LinkedHashMap<>();
     private final Map<TopicPartition, Long> highWatermarks = new HashMap<>();
- private long evictionMs;
+    private long evictionMs;
     private int turn;
 
     SessionReader(ClientProcess process, WorkloadContext context, boolean readsFollowers, boolean readCommitted) {

@@ -148,9 +148,9 @@ final class ShareSessionWorker extends RawQueueConsumer {
             process.schedule(
                     isImpatient ? random.between(0, 4) : bounds.maxWaitMs() + random.between(100, TIMEOUT_MS),
                     () -> end(() -> {
- onLost();
- reconnect(!isImpatient);
- }));
+                        onLost();
+                        reconnect(!isImpatient);
+                    }));
         }
 
         private Map<Partition, Result<List<ShareAck>>> acks() {
@@ -198,7 +198,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
                 onAcknowledged(outcome);
                 if (outcome.fetchFailure() != null) {
                     onLost();
- failed.add(outcome.partition());
+                    failed.add(outcome.partition());
                     held.keySet().removeIf(position -> position.partition() == partition);
                 }
                 onAcquired(outcome);

@@ -137,7 +137,7 @@ public final class StreamSender extends RawClient {
 
         void onResult(long correlationId, IndexedWriteResult indexed) {
             context.coverage().count(Invariant.PRODUCE_STREAM);
- Attempt attempt = inFlight.poll();
+            Attempt attempt = inFlight.poll();
             if (attempt == null
                     || attempt.correlationId() != correlationId
                     || attempt.writeIndex() != indexed.getWriteIndex()) {

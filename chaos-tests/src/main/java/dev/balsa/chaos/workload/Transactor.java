@@ -93,11 +93,13 @@ final class Transactor implements Client {
         }
         TopicPartition input = random.pick(context.partitions());
         if (random.chance(0.6)) {
-            context.inputs().next(id, input).ifPresent(offset -> record(
-                    new Request.SendOffsets(number, id, Map.of(input.toString(), offset)),
-                    () -> producer.sendOffsetsToTransaction(
-                            Map.of(input, new OffsetAndMetadata(offset)),
-                            new ConsumerGroupMetadata(id, "", 0, Optional.empty()))));
+            context.inputs()
+                    .next(id, input)
+                    .ifPresent(offset -> record(
+                            new Request.SendOffsets(number, id, Map.of(input.toString(), offset)),
+                            () -> producer.sendOffsetsToTransaction(
+                                    Map.of(input, new OffsetAndMetadata(offset)),
+                                    new ConsumerGroupMetadata(id, "", 0, Optional.empty()))));
         }
     }
 
@@ -122,7 +124,7 @@ final class Transactor implements Client {
     private void await(Sending sending) {
         try {
             RecordMetadata written = sending.result().get();
- context.inputs().onAppended(new TopicPartition(written.topic(), written.partition()), written.offset());
+            context.inputs().onAppended(new TopicPartition(written.topic(), written.partition()), written.offset());
             sending.operation()
                     .succeeded(new Response.Sent(AckLevel.ALL, written.leaderEpoch(), new long[] {written.offset()}));
         } catch (ExecutionException e) {

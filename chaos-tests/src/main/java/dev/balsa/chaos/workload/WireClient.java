@@ -120,7 +120,8 @@ abstract class WireClient extends RawClient {
         if (connection == null || !connection.isOpen()) {
             connection = WireConnection.open(process, setup.network().apply(endpoint));
             connections.put(endpoint, connection);
-            var hello = new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("1");
+            var hello =
+                    new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("1");
             exchange(endpoint, hello, _ -> {}, () -> {});
         }
         ApiKeys api = ApiKeys.forId(body.apiKey());
@@ -129,7 +130,10 @@ abstract class WireClient extends RawClient {
             context.coverage().count(Invariant.KAFKA_ERRORS);
             for (Errors error : errors(response)) {
                 if (!accepts(api, error)
-                        && !context.coverage().allows(Allowance.ROLLED_BACK_OPERATION, context.rollbacks().isActive())) {
+                        && !context.coverage()
+                                .allows(
+                                        Allowance.ROLLED_BACK_OPERATION,
+                                        context.rollbacks().isActive())) {
                     throw Invariant.KAFKA_ERRORS.violation(
                             endpoint + " failed " + header + " with " + error + ": " + body + " -> " + response);
                 }
@@ -140,7 +144,10 @@ abstract class WireClient extends RawClient {
     }
 
     private static List<Errors> errors(AbstractResponse response) {
-        return response.errorCounts().keySet().stream().filter(error -> error != Errors.NONE).sorted().toList();
+        return response.errorCounts().keySet().stream()
+                .filter(error -> error != Errors.NONE)
+                .sorted()
+                .toList();
     }
 
     /** Sends a request once. After any failure, the client looks the route up again. */
@@ -174,7 +181,9 @@ abstract class WireClient extends RawClient {
                     random.pick(setup.load().bootstrap),
                     new FindCoordinatorRequestData().setKeyType(type.id()).setCoordinatorKeys(List.of(route.key())),
                     response -> {
-                        var node = ((FindCoordinatorResponseData) response.data()).coordinators().getFirst();
+                        var node = ((FindCoordinatorResponseData) response.data())
+                                .coordinators()
+                                .getFirst();
                         if (node.errorCode() == Errors.NONE.code()) {
                             endpoints.put(route, node.host() + ":" + node.port());
                         }
@@ -231,7 +240,10 @@ abstract class WireClient extends RawClient {
                 .setTopicId(topicId)
                 .setPartitionIndexes(numbers(context.partitions()));
         var request = new OffsetFetchRequestData().setRequireStable(true);
-        request.groups().add(new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId(group).setTopics(List.of(topic)));
+        request.groups()
+                .add(new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                        .setGroupId(group)
+                        .setTopics(List.of(topic)));
         PendingOperation operation = invoke(new Request.Committed(group, true));
         Consumer<OffsetFetchResponseData> fetched = response -> {
             Map<String, Long> offsets = new TreeMap<>();
@@ -256,19 +268,33 @@ abstract class WireClient extends RawClient {
     }
 
     static SimpleRecord[] records(long[] values) {
-        return Arrays.stream(values).mapToObj(value -> new SimpleRecord(value, RecordValue.encode(value))).toArray(SimpleRecord[]::new);
+        return Arrays.stream(values)
+                .mapToObj(value -> new SimpleRecord(value, RecordValue.encode(value)))
+                .toArray(SimpleRecord[]::new);
     }
 
     final ProduceRequestData produceRequest(TopicPartition partition, AckLevel acks, MemoryRecords batch) {
-        var topic = new ProduceRequestData.TopicProduceData().setName(partition.topic()).setTopicId(topicId);
-        topic.partitionData().add(new ProduceRequestData.PartitionProduceData().setIndex(partition.partition()).setRecords(batch));
-        var request = new ProduceRequestData().setAcks((short) (acks == AckLevel.ALL ? -1 : 1)).setTimeoutMs(BROKER_TIMEOUT_MS);
+        var topic = new ProduceRequestData.TopicProduceData()
+                .setName(partition.topic())
+                .setTopicId(topicId);
+        topic.partitionData()
+                .add(new ProduceRequestData.PartitionProduceData()
+                        .setIndex(partition.partition())
+                        .setRecords(batch));
+        var request = new ProduceRequestData()
+                .setAcks((short) (acks == AckLevel.ALL ? -1 : 1))
+                .setTimeoutMs(BROKER_TIMEOUT_MS);
         request.topicData().add(topic);
         return request;
     }
 
     static long[] offsets(ProduceResponseData response, int count) {
-        long baseOffset = response.responses().iterator().next().partitionResponses().getFirst().baseOffset();
+        long baseOffset = response.responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .getFirst()
+                .baseOffset();
         return LongStream.range(baseOffset, baseOffset + count).toArray();
     }
 }

@@ -60,7 +60,8 @@ public final class WireConnection extends ClientCall.Listener<BytesValue> {
     /** Invokes one of the callbacks. A timeout closes the connection, but its requests may still arrive. */
     void send(RequestHeader header, ApiMessage body, Consumer<AbstractResponse> done, Runnable lost) {
         ByteBuffer bytes = RequestUtils.serialize(header.data(), header.headerVersion(), body, header.apiVersion());
-        ByteString frame = ByteString.copyFrom(ByteBuffer.allocate(Integer.BYTES).putInt(0, bytes.remaining()))
+        ByteString frame = ByteString.copyFrom(
+                        ByteBuffer.allocate(Integer.BYTES).putInt(0, bytes.remaining()))
                 .concat(ByteString.copyFrom(bytes));
         int split = process.random().chance(SPLIT_CHANCE) ? process.random().between(1, frame.size() - 1) : 0;
         if (split > 0) {
@@ -81,11 +82,15 @@ public final class WireConnection extends ClientCall.Listener<BytesValue> {
     public void onMessage(BytesValue bytes) {
         received = received.concat(bytes.getValue());
         while (isOpen && received.size() >= Integer.BYTES) {
-            int end = Integer.BYTES + received.substring(0, Integer.BYTES).asReadOnlyByteBuffer().getInt();
+            int end = Integer.BYTES
+                    + received.substring(0, Integer.BYTES)
+                            .asReadOnlyByteBuffer()
+                            .getInt();
             if (received.size() < end) {
                 return;
             }
-            ByteBuffer frame = ByteBuffer.wrap(received.substring(Integer.BYTES, end).toByteArray());
+            ByteBuffer frame =
+                    ByteBuffer.wrap(received.substring(Integer.BYTES, end).toByteArray());
             received = received.substring(end);
             Pending request = pending.remove();
             request.done().accept(parse(frame, request.header()));

@@ -64,7 +64,11 @@ abstract class WireConsumer extends WireClient {
         // A member that ran during a rollback may have committed the position of a lost record.
         return FETCH_ERRORS.contains(error)
                 || (error == Errors.CORRUPT_MESSAGE && setup.load().hasStoreFaults)
-                || context.coverage().allows(Allowance.ROLLED_BACK_OPERATION, error == Errors.OFFSET_OUT_OF_RANGE && context.rollbacks().hasBegun());
+                || context.coverage()
+                        .allows(
+                                Allowance.ROLLED_BACK_OPERATION,
+                                error == Errors.OFFSET_OUT_OF_RANGE
+                                        && context.rollbacks().hasBegun());
     }
 
     /** Fetches the next partition, and the others of its leader. Passes those that had records. */
@@ -77,12 +81,18 @@ abstract class WireConsumer extends WireClient {
         List<TopicPartition> partitions = positions.keySet().stream()
                 .filter(partition -> endpoint(Route.to(partition)).equals(Optional.of(leader)))
                 .toList();
-        FetchSessionHandler session = sessions.computeIfAbsent(leader, _ -> new FetchSessionHandler(new LogContext(), 0));
+        FetchSessionHandler session =
+                sessions.computeIfAbsent(leader, _ -> new FetchSessionHandler(new LogContext(), 0));
         FetchSessionHandler.Builder wanted = session.newBuilder();
         for (TopicPartition partition : partitions) {
             wanted.add(
                     new org.apache.kafka.common.TopicPartition(partition.topic(), partition.partition()),
-                    new FetchRequest.PartitionData(topicId, position(partition).offset(), -1, partitionBytes, Optional.of(leaderEpoch(partition))));
+                    new FetchRequest.PartitionData(
+                            topicId,
+                            position(partition).offset(),
+                            -1,
+                            partitionBytes,
+                            Optional.of(leaderEpoch(partition))));
         }
         var changes = wanted.build();
         short version = version(ApiKeys.FETCH);
@@ -121,7 +131,10 @@ abstract class WireConsumer extends WireClient {
     }
 
     private List<TopicPartition> deliver(
-            FetchResponseData response, List<TopicPartition> partitions, boolean readCommitted, PendingOperation operation) {
+            FetchResponseData response,
+            List<TopicPartition> partitions,
+            boolean readCommitted,
+            PendingOperation operation) {
         List<Response.Batch> batches = new ArrayList<>();
         List<TopicPartition> advanced = new ArrayList<>();
         for (TopicPartition partition : partitions) {
@@ -164,13 +177,21 @@ abstract class WireConsumer extends WireClient {
             for (var record : batch) {
                 if (batch.isControlBatch()) {
                     aborted.removeIf(covers.and(_ -> ControlRecordType.parse(record.key()) == ControlRecordType.ABORT));
-                } else if (record.offset() >= fromOffset && !(batch.isTransactional() && aborted.stream().anyMatch(covers))) {
+                } else if (record.offset() >= fromOffset
+                        && !(batch.isTransactional() && aborted.stream().anyMatch(covers))) {
                     offsets.add(record.offset());
-                    values.add(record.hasValue() ? RecordValue.decode(Utils.toArray(record.value())) : Response.Batch.FOREIGN);
+                    values.add(
+                            record.hasValue()
+                                    ? RecordValue.decode(Utils.toArray(record.value()))
+                                    : Response.Batch.FOREIGN);
                 }
             }
             positions.put(partition, new Position(batch.nextOffset(), batch.partitionLeaderEpoch()));
         }
-        return new Response.Batch(partition.toString(), data.highWatermark(), offsets.build().toArray(), values.build().toArray());
+        return new Response.Batch(
+                partition.toString(),
+                data.highWatermark(),
+                offsets.build().toArray(),
+                values.build().toArray());
     }
 }

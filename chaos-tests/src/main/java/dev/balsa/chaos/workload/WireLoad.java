@@ -36,7 +36,8 @@ public final class WireLoad {
     private final Set<Role> stalled = EnumSet.noneOf(Role.class);
 
     /** @param clockErrorMs by how much a majority of the clocks may have been wrong */
-    public WireLoad(WorkloadContext context, List<String> bootstrap, boolean hasStoreFaults, LongSupplier clockErrorMs) {
+    public WireLoad(
+            WorkloadContext context, List<String> bootstrap, boolean hasStoreFaults, LongSupplier clockErrorMs) {
         this.context = context;
         this.bootstrap = List.copyOf(bootstrap);
         this.hasStoreFaults = hasStoreFaults;

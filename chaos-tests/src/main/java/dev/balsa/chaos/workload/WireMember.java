@@ -58,7 +58,8 @@ final class WireMember extends WireConsumer {
     boolean accepts(ApiKeys api, Errors error) {
         return switch (api) {
             case CONSUMER_GROUP_HEARTBEAT -> COORDINATOR_ERRORS.contains(error) || REMOVED.contains(error);
-            case OFFSET_COMMIT -> isRetriable(error) || error == Errors.UNKNOWN_MEMBER_ID || error == Errors.STALE_MEMBER_EPOCH;
+            case OFFSET_COMMIT ->
+                isRetriable(error) || error == Errors.UNKNOWN_MEMBER_ID || error == Errors.STALE_MEMBER_EPOCH;
             default -> super.accepts(api, error);
         };
     }
@@ -73,7 +74,10 @@ final class WireMember extends WireConsumer {
     }
 
     private ConsumerGroupHeartbeatRequestData heartbeat(int memberEpoch) {
-        return new ConsumerGroupHeartbeatRequestData().setGroupId(group).setMemberId(memberId).setMemberEpoch(memberEpoch);
+        return new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setMemberId(memberId)
+                .setMemberEpoch(memberEpoch);
     }
 
     private void heartbeatIfDue(Runnable then) {
@@ -87,7 +91,9 @@ final class WireMember extends WireConsumer {
             request.setRebalanceTimeoutMs(2 * SESSION_MS).setSubscribedTopicNames(List.of(context.topic()));
         }
         if (!assigned.equals(reported)) {
-            var topic = new ConsumerGroupHeartbeatRequestData.TopicPartitions().setTopicId(topicId).setPartitions(numbers(assigned));
+            var topic = new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                    .setTopicId(topicId)
+                    .setPartitions(numbers(assigned));
             request.setTopicPartitions(assigned.isEmpty() ? List.of() : List.of(topic));
         }
         reported = assigned;
@@ -127,7 +133,9 @@ final class WireMember extends WireConsumer {
 
     /** Must be called before the epoch changes. */
     private void releaseUnassigned(boolean isLost) {
-        List<TopicPartition> revoked = positions.keySet().stream().filter(partition -> !assigned.contains(partition)).toList();
+        List<TopicPartition> revoked = positions.keySet().stream()
+                .filter(partition -> !assigned.contains(partition))
+                .toList();
         for (TopicPartition partition : revoked) {
             staleCommit = new Commit(memberId, epoch, partition, position(partition));
             positions.remove(partition);
@@ -149,7 +157,9 @@ final class WireMember extends WireConsumer {
     }
 
     private void startAssignedPartitions(Runnable then) {
-        List<TopicPartition> gained = assigned.stream().filter(partition -> !positions.containsKey(partition)).toList();
+        List<TopicPartition> gained = assigned.stream()
+                .filter(partition -> !positions.containsKey(partition))
+                .toList();
         if (gained.isEmpty()) {
             then.run();
             return;
@@ -157,7 +167,8 @@ final class WireMember extends WireConsumer {
         Consumer<Map<String, Long>> start = committed -> {
             // After a longer time, the history could name this member as the owner after its successor.
             if (process.nowMs() - lastHeartbeatMs < SESSION_MS) {
-                gained.forEach(partition -> positions.put(partition, new Position(committed.getOrDefault(partition.toString(), 0L), -1)));
+                gained.forEach(partition ->
+                        positions.put(partition, new Position(committed.getOrDefault(partition.toString(), 0L), -1)));
                 history.gained(gained, epoch);
             }
             then.run();
@@ -192,18 +203,24 @@ final class WireMember extends WireConsumer {
     }
 
     private void commit(Commit commit, Runnable then) {
-        var topic = new OffsetCommitRequestData.OffsetCommitRequestTopic().setName(context.topic()).setTopicId(topicId);
-        topic.partitions().add(new OffsetCommitRequestData.OffsetCommitRequestPartition()
-                .setPartitionIndex(commit.partition().partition())
-                .setCommittedOffset(commit.position().offset())
-                .setCommittedLeaderEpoch(commit.position().leaderEpoch()));
+        var topic = new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                .setName(context.topic())
+                .setTopicId(topicId);
+        topic.partitions()
+                .add(new OffsetCommitRequestData.OffsetCommitRequestPartition()
+                        .setPartitionIndex(commit.partition().partition())
+                        .setCommittedOffset(commit.position().offset())
+                        .setCommittedLeaderEpoch(commit.position().leaderEpoch()));
         var request = new OffsetCommitRequestData()
                 .setGroupId(group)
                 .setMemberId(commit.memberId())
                 .setGenerationIdOrMemberEpoch(commit.epoch())
                 .setTopics(List.of(topic));
         PendingOperation operation = invoke(new Request.Commit(
-                group, history.member(), Map.of(commit.partition().toString(), commit.position().offset()), false));
+                group,
+                history.member(),
+                Map.of(commit.partition().toString(), commit.position().offset()),
+                false));
         request(
                 coordinator,
                 request,
@@ -216,7 +233,10 @@ final class WireMember extends WireConsumer {
                 error -> {
                     operation.failed(failure(error, true));
                     // Kafka's commits have no sequence, so only a new member id keeps a late one from taking effect.
-                    if (context.coverage().allows(Allowance.LATE_COMMIT, error == LOST && commit.memberId().equals(memberId))) {
+                    if (context.coverage()
+                            .allows(
+                                    Allowance.LATE_COMMIT,
+                                    error == LOST && commit.memberId().equals(memberId))) {
                         leave(true, then);
                         memberId = newId();
                     } else {

@@ -88,7 +88,8 @@ final class WireProducer extends WireClient {
                     ProduceResponseData.class,
                     response -> {
                         if (batches.remove(batch)) {
-                            batch.operation().succeeded(new Response.Sent(acks, term, offsets(response, batch.count())));
+                            batch.operation()
+                                    .succeeded(new Response.Sent(acks, term, offsets(response, batch.count())));
                             setup.onProgress().run();
                         }
                         onCompleted();
@@ -107,7 +108,8 @@ final class WireProducer extends WireClient {
                 invoke(new Request.Send(partition.toString(), acks, acks == AckLevel.ALL, values)),
                 values.length,
                 acks == AckLevel.ALL
-                        ? MemoryRecords.withIdempotentRecords(Compression.NONE, producerId, (short) 0, sequence, records(values))
+                        ? MemoryRecords.withIdempotentRecords(
+                                Compression.NONE, producerId, (short) 0, sequence, records(values))
                         : MemoryRecords.withRecords(Compression.NONE, records(values)));
     }
 
@@ -117,7 +119,9 @@ final class WireProducer extends WireClient {
             batch.operation().failed(failure(error, true));
         } else if (!isRetriable(error) && batches.indexOf(batch) == 0) {
             // No earlier batch explains the gap. Kafka's producer would write this one again under a new identity.
-            batches.removeFirst().operation().failed(failure(error, attempts == 1 || error != Errors.UNKNOWN_PRODUCER_ID));
+            batches.removeFirst()
+                    .operation()
+                    .failed(failure(error, attempts == 1 || error != Errors.UNKNOWN_PRODUCER_ID));
             batches.forEach(later -> later.operation().unknown(failure(error, false)));
             batches.clear();
             producerId = -1;

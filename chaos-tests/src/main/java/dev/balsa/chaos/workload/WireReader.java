@@ -37,18 +37,23 @@ final class WireReader extends WireConsumer {
 
     private void listLatest(TopicPartition partition) {
         var topic = new ListOffsetsRequestData.ListOffsetsTopic().setName(partition.topic());
-        topic.partitions().add(new ListOffsetsRequestData.ListOffsetsPartition()
-                .setPartitionIndex(partition.partition())
-                .setCurrentLeaderEpoch(leaderEpoch(partition))
-                .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
+        topic.partitions()
+                .add(new ListOffsetsRequestData.ListOffsetsPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCurrentLeaderEpoch(leaderEpoch(partition))
+                        .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
         String name = partition.toString();
         PendingOperation operation = invoke(readCommitted ? new Request.Stable(name) : new Request.End(name));
         request(
                 Route.to(partition),
-                new ListOffsetsRequestData().setReplicaId(-1).setIsolationLevel((byte) (readCommitted ? 1 : 0)).setTopics(List.of(topic)),
+                new ListOffsetsRequestData()
+                        .setReplicaId(-1)
+                        .setIsolationLevel((byte) (readCommitted ? 1 : 0))
+                        .setTopics(List.of(topic)),
                 ListOffsetsResponseData.class,
                 response -> {
-                    operation.succeeded(new Response.EndOffset(response.topics().getFirst().partitions().getFirst().offset()));
+                    operation.succeeded(new Response.EndOffset(
+                            response.topics().getFirst().partitions().getFirst().offset()));
                     endTurn();
                 },
                 error -> {

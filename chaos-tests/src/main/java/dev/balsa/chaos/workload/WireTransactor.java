@@ -74,7 +74,10 @@ final class WireTransactor extends WireClient {
             isFenced = true;
             return true;
         }
-        return context.coverage().allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, earlyMs <= setup.load().clockErrorMs.getAsLong());
+        return context.coverage()
+                .allows(
+                        Allowance.EXPIRY_BY_WRONG_MAJORITY,
+                        earlyMs <= setup.load().clockErrorMs.getAsLong());
     }
 
     @Override
@@ -127,7 +130,9 @@ final class WireTransactor extends WireClient {
         setup.load().strayInits++;
         request(
                 coordinator,
-                new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(TransactionLoad.TIMEOUT_MS),
+                new InitProducerIdRequestData()
+                        .setTransactionalId(id)
+                        .setTransactionTimeoutMs(TransactionLoad.TIMEOUT_MS),
                 InitProducerIdResponseData.class,
                 response -> {
                     setup.load().strayInits--;
@@ -145,16 +150,21 @@ final class WireTransactor extends WireClient {
         TopicPartition partition = random.pick(context.partitions());
         long[] values = context.nextValues(random.between(1, 2));
         int sequence = sequences.merge(partition, values.length, Integer::sum) - values.length;
-        MemoryRecords batch = MemoryRecords.withTransactionalRecords(Compression.NONE, producerId, epoch, sequence, records(values));
+        MemoryRecords batch =
+                MemoryRecords.withTransactionalRecords(Compression.NONE, producerId, epoch, sequence, records(values));
         PendingOperation operation = invoke(new Request.Send(partition.toString(), AckLevel.ALL, true, values, number));
-        retry(Route.to(partition), produceRequest(partition, AckLevel.ALL, batch).setTransactionalId(id), ProduceResponseData.class, operation,
-                        response -> {
-                            long[] offsets = offsets(response, values.length);
-                            operation.succeeded(new Response.Sent(AckLevel.ALL, Response.NONE, offsets));
-                            context.inputs().onAppended(partition, offsets[offsets.length - 1]);
-                            then.run();
-                        },
-                        _ -> end(false));
+        retry(
+                Route.to(partition),
+                produceRequest(partition, AckLevel.ALL, batch).setTransactionalId(id),
+                ProduceResponseData.class,
+                operation,
+                response -> {
+                    long[] offsets = offsets(response, values.length);
+                    operation.succeeded(new Response.Sent(AckLevel.ALL, Response.NONE, offsets));
+                    context.inputs().onAppended(partition, offsets[offsets.length - 1]);
+                    then.run();
+                },
+                _ -> end(false));
     }
 
     private void sendOffsets(Runnable then) {
@@ -164,8 +174,13 @@ final class WireTransactor extends WireClient {
             then.run();
             return;
         }
-        var topic = new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic().setName(partition.topic()).setTopicId(topicId);
-        topic.partitions().add(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition().setPartitionIndex(partition.partition()).setCommittedOffset(offset));
+        var topic = new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                .setName(partition.topic())
+                .setTopicId(topicId);
+        topic.partitions()
+                .add(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()
+                        .setPartitionIndex(partition.partition())
+                        .setCommittedOffset(offset));
         var request = new TxnOffsetCommitRequestData()
                 .setTransactionalId(id)
                 .setGroupId(id)
@@ -173,40 +188,57 @@ final class WireTransactor extends WireClient {
                 .setProducerEpoch(epoch)
                 .setTopics(List.of(topic));
         PendingOperation operation = invoke(new Request.SendOffsets(number, id, Map.of(partition.toString(), offset)));
-        retry(new Route(CoordinatorType.GROUP, id), request, TxnOffsetCommitResponseData.class, operation,
-                        _ -> {
-                            operation.succeeded(new Response.Done());
-                            then.run();
-                        },
-                        _ -> end(false));
+        retry(
+                new Route(CoordinatorType.GROUP, id),
+                request,
+                TxnOffsetCommitResponseData.class,
+                operation,
+                _ -> {
+                    operation.succeeded(new Response.Done());
+                    then.run();
+                },
+                _ -> end(false));
     }
 
     private void end(boolean commit) {
-        var request = new EndTxnRequestData().setTransactionalId(id).setProducerId(producerId).setProducerEpoch(epoch).setCommitted(commit);
+        var request = new EndTxnRequestData()
+                .setTransactionalId(id)
+                .setProducerId(producerId)
+                .setProducerEpoch(epoch)
+                .setCommitted(commit);
         PendingOperation operation = invoke(new Request.EndTransaction(number, commit));
         long sentMs = process.nowMs();
-        retry(coordinator, request, EndTxnResponseData.class, operation,
-                        response -> {
-                            operation.succeeded(new Response.Done());
-                            adopt(response.producerId(), response.producerEpoch(), sentMs);
-                            if (commit) {
-                                setup.onProgress().run();
-                            }
-                            fetchOffsets(id, _ -> endTurn(), this::endTurn);
-                        },
-                        error -> {
-                            if (commit && error == Errors.TRANSACTION_ABORTABLE) {
-                                end(false);
-                            } else {
-                                producerId = -1;
-                                endTurn();
-                            }
-                        });
+        retry(
+                coordinator,
+                request,
+                EndTxnResponseData.class,
+                operation,
+                response -> {
+                    operation.succeeded(new Response.Done());
+                    adopt(response.producerId(), response.producerEpoch(), sentMs);
+                    if (commit) {
+                        setup.onProgress().run();
+                    }
+                    fetchOffsets(id, _ -> endTurn(), this::endTurn);
+                },
+                error -> {
+                    if (commit && error == Errors.TRANSACTION_ABORTABLE) {
+                        end(false);
+                    } else {
+                        producerId = -1;
+                        endTurn();
+                    }
+                });
     }
 
     /** Repeats a request after retriable errors, for a limited time, and records a failure. */
     private <R> void retry(
-            Route route, ApiMessage body, Class<R> type, PendingOperation operation, Consumer<R> done, Consumer<Errors> failed) {
+            Route route,
+            ApiMessage body,
+            Class<R> type,
+            PendingOperation operation,
+            Consumer<R> done,
+            Consumer<Errors> failed) {
         long deadlineMs = process.nowMs() + RETRY_FOR_MS;
         new Runnable() {
             private int attempts;

@@ -28,9 +28,9 @@ public record WorkloadContext(
         String group,
         AtomicInteger processes,
         AtomicLong values,
- InputPositions inputs,
- Rollbacks rollbacks,
- Coverage coverage) {
+        InputPositions inputs,
+        Rollbacks rollbacks,
+        Coverage coverage) {
     public WorkloadContext {
         partitions = List.copyOf(partitions);
     }
@@ -39,17 +39,28 @@ public record WorkloadContext(
         return of(history, topic, partitionCount, group, new Coverage());
     }
 
-    public static WorkloadContext of(HistoryRecorder history, String topic, int partitionCount, String group, Coverage coverage) {
+    public static WorkloadContext of(
+            HistoryRecorder history, String topic, int partitionCount, String group, Coverage coverage) {
         Rollbacks rollbacks = new Rollbacks();
         List<TopicPartition> partitions = IntStream.range(0, partitionCount)
                 .mapToObj(number -> new TopicPartition(topic, number))
                 .toList();
-        return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1), new InputPositions(rollbacks), rollbacks, coverage);
+        return new WorkloadContext(
+                history,
+                topic,
+                partitions,
+                group,
+                new AtomicInteger(),
+                new AtomicLong(1),
+                new InputPositions(rollbacks),
+                rollbacks,
+                coverage);
     }
 
     /** @param others at least one; the first names the topic */
     public WorkloadContext withPartitions(List<TopicPartition> others) {
-        return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values, inputs, rollbacks, coverage);
+        return new WorkloadContext(
+                history, others.getFirst().topic(), others, group, processes, values, inputs, rollbacks, coverage);
     }
 
     /** Returns the context of another topic of the same run. */
@@ -59,7 +70,8 @@ public record WorkloadContext(
 
     /** Returns a context for records that the history does not list, whose values may therefore repeat others. */
     WorkloadContext withOwnValues() {
-        return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1), inputs, rollbacks, coverage);
+        return new WorkloadContext(
+                history, topic, partitions, group, processes, new AtomicLong(1), inputs, rollbacks, coverage);
     }
 
     WorkloadContext withHistory(HistoryRecorder recorder) {

@@ -124,7 +124,8 @@ class ChaosCommandTest {
                 List.of("balsa-plan 1", "duration 9000ms", "7 at 0ms for 100ms " + fault));
         Path output = directory.resolve("run");
         Stream<String> command = Stream.of("chaos", "run", "--plan", plan.toString(), "--output", output.toString());
-        assertEquals(2, run(Stream.concat(command, Stream.of(options.split(" ", -1))).toArray(String[]::new)));
+        assertEquals(
+                2, run(Stream.concat(command, Stream.of(options.split(" ", -1))).toArray(String[]::new)));
         assertTrue(out.toString().contains(error), out::toString);
         assertFalse(Files.exists(output));
     }

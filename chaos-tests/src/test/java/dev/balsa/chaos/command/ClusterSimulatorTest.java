@@ -17,12 +17,14 @@ class ClusterSimulatorTest {
     @Test
     void batchFailsIfACheckerHadNothingToCheck() {
         StringWriter output = new StringWriter();
-        int exitCode = new CommandLine(new OneSeed()).setOut(new PrintWriter(output)).execute();
+        int exitCode =
+                new CommandLine(new OneSeed()).setOut(new PrintWriter(output)).execute();
 
         assertEquals(ExitCode.FAILED, exitCode, output::toString);
         assertTrue(output.toString().contains("1 seeds, 0 violations"), output::toString);
         assertTrue(output.toString().contains("nothing to check for: "), output::toString);
-        assertTrue(Pattern.compile("two-leaders +[1-9]").matcher(output.toString()).find(), output::toString);
+        assertTrue(
+                Pattern.compile("two-leaders +[1-9]").matcher(output.toString()).find(), output::toString);
     }
 
     /** No single seed has every feature. */

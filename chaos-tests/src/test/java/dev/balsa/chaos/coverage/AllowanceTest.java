@@ -12,7 +12,8 @@ class AllowanceTest {
     @ParameterizedTest
     @EnumSource
     void guaranteesStateIt(Allowance allowance) throws IOException {
-        String guarantees = Files.readString(Path.of("../docs/reference/guarantees.md")).replaceAll("\\s+", " ");
+        String guarantees =
+                Files.readString(Path.of("../docs/reference/guarantees.md")).replaceAll("\\s+", " ");
         assertTrue(guarantees.contains(allowance.guarantee()), "guarantees.md lacks: " + allowance.guarantee());
     }
 

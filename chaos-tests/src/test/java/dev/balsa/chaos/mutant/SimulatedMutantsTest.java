@@ -39,12 +39,14 @@ class SimulatedMutantsTest {
                     .map(name -> Feature.ofText(name).orElseThrow())
                     .toArray(Feature[]::new));
             List<String> faults = run.getOrDefault("faults", List.of());
-            SimulatedResult result =
-                    SimulatedRun.run(seed, faults.isEmpty() ? options : options.withBrokers(3).withPlan(plan(faults)));
+            SimulatedResult result = SimulatedRun.run(
+                    seed, faults.isEmpty() ? options : options.withBrokers(3).withPlan(plan(faults)));
             System.out.println(result);
             return Stream.concat(
-                            result.checkResult().found().stream().map(found -> found.anomaly().text()),
-                            Stream.ofNullable(result.violation()).map(thrown -> ((InvariantViolation) thrown).invariant()))
+                            result.checkResult().found().stream()
+                                    .map(found -> found.anomaly().text()),
+                            Stream.ofNullable(result.violation())
+                                    .map(thrown -> ((InvariantViolation) thrown).invariant()))
                     .toList();
         }
 
@@ -53,7 +55,9 @@ class SimulatedMutantsTest {
             String lastStart = faults.getLast().split(" ", -1)[2];
             long durationMs = Math.max(3_000, Long.parseLong(lastStart.replace("ms", "")) + 500);
             try {
-                return PlanText.parse(Stream.concat(Stream.of("balsa-plan 1", "duration " + durationMs + "ms"), faults.stream()).toList());
+                return PlanText.parse(
+                        Stream.concat(Stream.of("balsa-plan 1", "duration " + durationMs + "ms"), faults.stream())
+                                .toList());
             } catch (PlanFormatException e) {
                 throw new IllegalArgumentException(e);
             }
@@ -71,11 +75,15 @@ class SimulatedMutantsTest {
     @MethodSource("mutants")
     void isDetected(ChaosMutant mutant) throws Exception {
         Map<String, List<String>> run = Map.of("load", mutant.load(), "faults", mutant.simulatedFaults());
-        List<String> expected = Stream.concat(mutant.violates().stream(), mutant.finds().stream().map(Anomaly::text)).toList();
+        List<String> expected = Stream.concat(
+                        mutant.violates().stream(), mutant.finds().stream().map(Anomaly::text))
+                .toList();
         try (MutantLoader loader = new MutantLoader(mutant.compile())) {
             @SuppressWarnings("unchecked")
             var mutated = (BiFunction<Long, Map<String, List<String>>, List<String>>) loader.newInstance(Probe.class);
-            long detecting = Stream.concat(mutant.seeds().stream(), LongStream.rangeClosed(1, MAX_SEEDS).boxed())
+            long detecting = Stream.concat(
+                            mutant.seeds().stream(),
+                            LongStream.rangeClosed(1, MAX_SEEDS).boxed())
                     .filter(seed -> !Collections.disjoint(expected, mutated.apply(seed, run)))
                     .findFirst()
                     .orElseThrow(() -> new AssertionError("No seed detected " + mutant + " as " + expected));

@@ -25,7 +25,8 @@ class PacerTest {
 
     @Test
     void aClusterThatKeepsUpGetsThePlannedTimesAndOverlaps() throws Exception {
-        Plan plan = plan("1000ms for 4000ms pause broker(1)", "2000ms for 500ms kill broker(2)", "7000ms for 0ms reset all");
+        Plan plan = plan(
+                "1000ms for 4000ms pause broker(1)", "2000ms for 500ms kill broker(2)", "7000ms for 0ms reset all");
 
         assertEquals(List.of(1_000L, 2_000L, 7_000L), run(plan, PlannedFault::durationMs));
         assertEquals(plan.durationMs(), nowMs);

@@ -16,7 +16,8 @@ class OperatorPlanTest {
         IntStream.rangeClosed(1, OperatorPlan.BOOTSTRAP_STEPS)
                 .forEach(step -> missing.add(Fault.of(FaultKind.BOOTSTRAP_CRASH, step)));
         for (long seed = 1; seed <= 500; seed++) {
-            Plan plan = OperatorPlan.generate(seed, PlanOptions.of(6_000, Set.of(FaultKind.KILL), List.of(), List.of()), 3);
+            Plan plan =
+                    OperatorPlan.generate(seed, PlanOptions.of(6_000, Set.of(FaultKind.KILL), List.of(), List.of()), 3);
             assertEquals(plan, PlanText.parse(PlanText.lines(plan)));
             plan.faults().forEach(planned -> missing.remove(planned.fault()));
         }

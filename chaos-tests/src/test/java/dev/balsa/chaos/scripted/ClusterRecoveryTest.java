@@ -204,7 +204,8 @@ class ClusterRecoveryTest {
         cluster.awaitHealthy();
         cluster.kill(3);
         cluster.via(1).reassign("triple", 0, List.of(4, 5));
-        cluster.await("broker 2 has deleted its replica", () -> !cluster.broker(2).hasFile("topics/triple-0"));
+        cluster.await(
+                "broker 2 has deleted its replica", () -> !cluster.broker(2).hasFile("topics/triple-0"));
         cluster.kill(4, 5);
         cluster.start(3);
 

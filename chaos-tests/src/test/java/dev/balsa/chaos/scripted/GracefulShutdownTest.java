@@ -25,7 +25,8 @@ class GracefulShutdownTest {
         other.produce("orders", 0, "after");
 
         ElectionBurst latest = ClusterServiceGrpc.newBlockingStub(other.channel())
-                .listElections(ListElectionsRequest.newBuilder().setTopic("orders").build())
+                .listElections(
+                        ListElectionsRequest.newBuilder().setTopic("orders").build())
                 .getBursts(0);
         assertEquals(ElectionCause.ELECTION_CAUSE_SHUTDOWN, latest.getCause());
 

@@ -33,7 +33,8 @@ class BrokenLinkTest {
         var bridge = new PlannedFault(1, 0, FAULT_MS, Fault.of(FaultKind.BRIDGE), new Target.Broker(connectedBroker));
         SimulatedResult result = SimulatedRun.run(
                 1,
-                SimulatedOptions.only(Feature.TRANSACTIONS).withBrokers(3)
+                SimulatedOptions.only(Feature.TRANSACTIONS)
+                        .withBrokers(3)
                         .withPlan(new Plan(0, FAULT_MS, List.of(bridge))));
         assertTrue(result.passed(), result::toString);
 

@@ -15,7 +15,8 @@ class CompactionSimulationTest {
     void everyReplicaHoldsTheLatestValuesAndNoDeletedKey(int brokers, long seed) {
         SimulatedResult result = SimulatedRun.run(
                 seed,
-                SimulatedOptions.only(Feature.COMPACTION, Feature.MOVES, Feature.HIGH_RATE).withBrokers(brokers));
+                SimulatedOptions.only(Feature.COMPACTION, Feature.MOVES, Feature.HIGH_RATE)
+                        .withBrokers(brokers));
 
         assertTrue(result.passed(), result::toString);
     }

@@ -12,8 +12,8 @@ class MembershipSimulationTest {
 
     @Test
     void losesNothingAndComesToRest() {
-        SimulatedResult result = SimulatedRun.run(
-                1, SimulatedOptions.only(Feature.MEMBERSHIP, Feature.SEGMENT_COPIES, Feature.GROUPS));
+        SimulatedResult result =
+                SimulatedRun.run(1, SimulatedOptions.only(Feature.MEMBERSHIP, Feature.SEGMENT_COPIES, Feature.GROUPS));
         assertTrue(result.passed(), result::toString);
     }
 }

@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Operator faults and crashes during bootstrap in the whole-cluster simulator. */
 @Tag("full")
 class OperatorFaultsTest {
-    private static final SimulatedOptions OPTIONS = SimulatedOptions.only(Feature.OPERATOR_FAULTS, Feature.GROUPS, Feature.TOPIC_CHURN);
+    private static final SimulatedOptions OPTIONS =
+            SimulatedOptions.only(Feature.OPERATOR_FAULTS, Feature.GROUPS, Feature.TOPIC_CHURN);
 
     static List<FaultKind> kinds() {
         return OperatorScript.KINDS;
@@ -45,7 +46,8 @@ class OperatorFaultsTest {
     @ValueSource(ints = {0, 1})
     void recoveryFromALaggingSurvivorLosesRecords(int atMs) {
         Fault wipe = Fault.of(FaultKind.WIPE_WHILE_LAGGING);
-        SimulatedResult result = SimulatedRun.run(1, with(new PlannedFault(1, atMs, 3_000, wipe, new Target.Broker(1))));
+        SimulatedResult result =
+                SimulatedRun.run(1, with(new PlannedFault(1, atMs, 3_000, wipe, new Target.Broker(1))));
         assertTrue(result.passed(), result::toString);
         assertTrue(result.coverage().get(Allowance.LOST_IN_RECOVERY) > 0, result::toString);
     }
@@ -90,9 +92,7 @@ class OperatorFaultsTest {
     void generatedPlanPassesAndIsDeterministic(long seed) {
         SimulatedResult result = SimulatedRun.run(seed, OPTIONS);
         assertTrue(result.passed(), result::toString);
-        assertEquals(
-                result.traceHash(),
-                SimulatedRun.run(seed, OPTIONS).traceHash());
+        assertEquals(result.traceHash(), SimulatedRun.run(seed, OPTIONS).traceHash());
     }
 
     private static SimulatedOptions with(PlannedFault... faults) {

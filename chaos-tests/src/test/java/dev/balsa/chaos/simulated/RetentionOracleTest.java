@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 class RetentionOracleTest {
     private long nowMs;
     private long clockErrorMs;
-    private final RetentionOracle oracle = new RetentionOracle("topic", () -> nowMs, () -> clockErrorMs, new Rollbacks(), new Coverage());
+    private final RetentionOracle oracle =
+            new RetentionOracle("topic", () -> nowMs, () -> clockErrorMs, new Rollbacks(), new Coverage());
 
     @Test
     void recordExpiresOnlyWithinTheClockTolerance() {

@@ -26,8 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
 @Tag("full")
 class SimulatedRunTest {
-    private static final SimulatedOptions SHORT = SimulatedOptions.only(Feature.PRODUCE, Feature.GROUPS, Feature.CLASSIC_GROUPS, Feature.TOPIC_CHURN);
-    private static final SimulatedOptions TRANSACTIONS = SimulatedOptions.only(Feature.TRANSACTIONS, Feature.MOVES, Feature.HIGH_RATE);
+    private static final SimulatedOptions SHORT =
+            SimulatedOptions.only(Feature.PRODUCE, Feature.GROUPS, Feature.CLASSIC_GROUPS, Feature.TOPIC_CHURN);
+    private static final SimulatedOptions TRANSACTIONS =
+            SimulatedOptions.only(Feature.TRANSACTIONS, Feature.MOVES, Feature.HIGH_RATE);
     private static final int MAX_LYING_RUNS = 60;
 
     @Test
@@ -115,7 +117,10 @@ class SimulatedRunTest {
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
             SimulatedResult result = SimulatedRun.run(
-                    seed, SimulatedOptions.only(Feature.PRODUCE, Feature.HIGH_RATE).withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+                    seed,
+                    SimulatedOptions.only(Feature.PRODUCE, Feature.HIGH_RATE)
+                            .withBrokers(3)
+                            .withPlan(new Plan(seed, 1_000, faults)));
             System.out.println("seed " + seed + " with lying disks: "
                     + result.checkResult().found().size() + " anomalies");
             result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));

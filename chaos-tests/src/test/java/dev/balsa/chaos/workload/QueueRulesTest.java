@@ -65,7 +65,8 @@ class QueueRulesTest {
         var rules = new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of(), losses, new Coverage());
         assertEquals("", rules(rules.violations(List.of(delivered(0, 1, 0), delivered(0, 3, 2_000)))));
         assertEquals("delivery count", rules(rules.violations(List.of(delivered(0, 1, 0), delivered(0, 4, 2_000)))));
-        assertEquals("delivery count", rules(rules.violations(List.of(delivered(0, 1, 2_000), delivered(0, 3, 4_000)))));
+        assertEquals(
+                "delivery count", rules(rules.violations(List.of(delivered(0, 1, 2_000), delivered(0, 3, 4_000)))));
     }
 
     @Test
@@ -171,7 +172,8 @@ class QueueRulesTest {
     private static void assertBreaks(String rules, QueueAttempt... attempts) {
         assertEquals(
                 rules,
-                rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of(), List.of(), new Coverage()).violations(List.of(attempts))));
+                rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of(), List.of(), new Coverage())
+                        .violations(List.of(attempts))));
     }
 
     private static String rules(List<String> violations) {

@@ -91,14 +91,18 @@ final class RecoverCommand extends AdminCommand {
             effects.add("All members of all consumer groups have to join again.");
         }
         if (topics.stream().anyMatch(topic -> !topic.startsWith("__"))) {
-            effects.add("New records reuse the offsets of lost ones. Restart the producers and consumers that kept running.");
-            effects.add("Records that were deleted shortly before the loss may return, and queues may deliver accepted records again. "
-                    + "Repeat recent deletions; a tiered topic may be unreadable at its start until you do.");
+            effects.add(
+                    "New records reuse the offsets of lost ones. Restart the producers and consumers that kept running.");
+            effects.add(
+                    "Records that were deleted shortly before the loss may return, and queues may deliver accepted records again. "
+                            + "Repeat recent deletions; a tiered topic may be unreadable at its start until you do.");
         }
         if (topics.contains("__metadata")) {
-            effects.add("Topics, users and ACLs that were deleted shortly before the loss may return. Delete them again.");
-            effects.add("With an object store, the cluster may delete no objects and take NO BACKUPS until you set object.store.takeover. "
-                    + "Run the command that `balsa cluster health` then shows.");
+            effects.add(
+                    "Topics, users and ACLs that were deleted shortly before the loss may return. Delete them again.");
+            effects.add(
+                    "With an object store, the cluster may delete no objects and take NO BACKUPS until you set object.store.takeover. "
+                            + "Run the command that `balsa cluster health` then shows.");
         }
         return effects;
     }

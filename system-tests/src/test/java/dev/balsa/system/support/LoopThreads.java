@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 
 /** Reads from a broker's log which threads have run its Raft groups. */
 public final class LoopThreads {
-    private static final Pattern ROLE_CHANGE = Pattern.compile("\\[([\\w-]+)] \\w+ - .*g\\d+ replica \\S+ is \\w+ in term");
+    private static final Pattern ROLE_CHANGE =
+            Pattern.compile("\\[([\\w-]+)] \\w+ - .*g\\d+ replica \\S+ is \\w+ in term");
 
     private LoopThreads() {}
 

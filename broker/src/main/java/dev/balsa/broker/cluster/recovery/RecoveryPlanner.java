@@ -286,11 +286,7 @@ final class RecoveryPlanner {
     }
 
     private static List<Integer> brokerIds(Stream<ReplicaId> voters) {
- return voters
-                .map(ReplicaId::brokerId)
-                .distinct()
-                .sorted()
-                .toList();
+        return voters.map(ReplicaId::brokerId).distinct().sorted().toList();
     }
 
     private boolean isLive(ReplicaId directory) {

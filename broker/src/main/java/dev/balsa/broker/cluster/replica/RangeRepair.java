@@ -115,7 +115,9 @@ public final class RangeRepair {
                                         log,
                                         range,
                                         brokers.subList(1, brokers.size()),
-                                        errors + "; broker " + broker + ": " + Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage()),
+                                        errors + "; broker " + broker + ": "
+                                                + Objects.requireNonNullElse(thrown.getCause(), thrown)
+                                                        .getMessage()),
                         worker)
                 .thenCompose(Function.identity());
     }

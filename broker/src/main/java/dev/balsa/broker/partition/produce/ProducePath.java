@@ -98,7 +98,11 @@ public final class ProducePath {
         this.producers = producers;
         this.deduplicator = new ProducerDeduplicator(producers);
         this.gate = new TransactionGate(
-                producers, settings.maxOpenTransactions(), abortedMemory, group::execute, this::requestRecheck,
+                producers,
+                settings.maxOpenTransactions(),
+                abortedMemory,
+                group::execute,
+                this::requestRecheck,
                 branches);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
         this.mismatches = new EndOffsetMismatches(committedEnd, deduplicator);

@@ -23,6 +23,7 @@ public record RetentionDependencies(
         RareBranches branches) {
     /** For a log whose policy does not depend on the metadata. */
     RetentionDependencies withoutBarrier() {
-        return new RetentionDependencies(settings, clock, policies, () -> CompletableFuture.completedFuture(true), branches);
+        return new RetentionDependencies(
+                settings, clock, policies, () -> CompletableFuture.completedFuture(true), branches);
     }
 }

@@ -71,14 +71,18 @@ public final class DecisionRound {
     private void removeStaleMembers() {
         List<GroupRequest.RemoveMember> stale = state.groups().resident().stream()
                 .flatMap(group -> group.members().keySet().stream()
-                        .map(id -> new GroupRequest.RemoveMember(group.name(), id, "", "the cluster was recovered by force")))
+                        .map(id -> new GroupRequest.RemoveMember(
+                                group.name(), id, "", "the cluster was recovered by force")))
                 .limit(MAX_REMOVED_MEMBERS + 1)
                 .toList();
         hasStaleMembers = stale.size() > MAX_REMOVED_MEMBERS;
         for (GroupRequest.RemoveMember removal : stale) {
             Group group = Objects.requireNonNull(state.group(removal.group()));
             Member member = Objects.requireNonNull(group.member(removal.memberId()));
-            apply(removal, MemberDecider.remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), removal.cause())));
+            apply(
+                    removal,
+                    MemberDecider.remove(
+                            group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), removal.cause())));
         }
     }
 
@@ -126,7 +130,6 @@ public final class DecisionRound {
         } else if (decision.records().stream().anyMatch(PartitionsChanged.class::isInstance)) {
             reconcile(request.group());
         }
-        
     }
 
     /**

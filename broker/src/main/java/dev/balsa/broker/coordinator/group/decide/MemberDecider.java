@@ -91,7 +91,8 @@ final class MemberDecider {
         if (known != null) {
             return rejoin(group, known, profile);
         }
-        long epoch = Math.max(group.epoch(), RECOVERY_EPOCH_GAP * catalog.version().fencedDirectories()) + 1;
+        long epoch =
+                Math.max(group.epoch(), RECOVERY_EPOCH_GAP * catalog.version().fencedDirectories()) + 1;
         Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
             if (heartbeat.isIncremental() && !before.away()) {

@@ -17,11 +17,16 @@ class RecoveredMembersTest {
 
     @Test
     void noRequestIsDecidedUntilAllEarlierMembersAreRemoved() throws FailureException {
-        coordinator.handleAll(IntStream.range(0, GROUPS).mapToObj(RecoveredMembersTest::join).toList());
+        coordinator.handleAll(
+                IntStream.range(0, GROUPS).mapToObj(RecoveredMembersTest::join).toList());
         coordinator.topics.fenceDirectory();
 
-        DecisionRound first = new DecisionRound(GroupSettings.DEFAULT, coordinator.quota, coordinator.state, coordinator.topics, coordinator.nowMs);
-        assertTrue(assertThrows(FailureException.class, () -> first.add(join(0))).failure().reason().isRetriable());
+        DecisionRound first = new DecisionRound(
+                GroupSettings.DEFAULT, coordinator.quota, coordinator.state, coordinator.topics, coordinator.nowMs);
+        assertTrue(assertThrows(FailureException.class, () -> first.add(join(0)))
+                .failure()
+                .reason()
+                .isRetriable());
         coordinator.applyRound(first);
         assertTrue(members() > 0 && members() < GROUPS, "one entry removes only some of the members");
 
@@ -31,11 +36,14 @@ class RecoveredMembersTest {
     }
 
     private int members() {
-        return coordinator.follower.groups().resident().stream().mapToInt(group -> group.members().size()).sum();
+        return coordinator.follower.groups().resident().stream()
+                .mapToInt(group -> group.members().size())
+                .sum();
     }
 
     private static GroupRequest.Heartbeat join(int group) {
         Subscription subscription = Subscription.ofTopics(List.of("a"));
-        return new GroupRequest.Heartbeat("g" + group, "member", 0, "", subscription, null, 0, 0, 0, 0, "", "client", "host", false);
+        return new GroupRequest.Heartbeat(
+                "g" + group, "member", 0, "", subscription, null, 0, 0, 0, 0, "", "client", "host", false);
     }
 }
