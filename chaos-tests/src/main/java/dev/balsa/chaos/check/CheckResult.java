@@ -34,7 +34,9 @@ public record CheckResult(
         VOID
     }
 
-    /** Returns the number of acknowledged records that rollbacks without a witness have lost and health has reported. */
+    /**
+     * Returns the number of acknowledged records that rollbacks without a witness have lost and health has reported.
+     */
     public long reportedLosses() {
         return allowances.get(Allowance.LOST_IN_ROLLBACK);
     }

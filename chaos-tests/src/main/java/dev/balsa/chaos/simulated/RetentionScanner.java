@@ -11,7 +11,9 @@ import dev.balsa.proto.v1.FetchedPartition;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Reads a topic of the {@link RetentionWorkload} from its log start to its end in each turn, for the oracle to check. */
+/**
+ * Reads a topic of the {@link RetentionWorkload} from its log start to its end in each turn, for the oracle to check.
+ */
 final class RetentionScanner extends RawClient {
     private final RetentionOracle oracle;
     private long startOffset;

@@ -4,8 +4,8 @@ import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.simulation.engine.InvariantViolation;
 
 /**
- * The clients and checks of one feature in a simulated run. {@link Workloads} creates them before the brokers start,
- * so a constructor may set broker options. The run calls the methods in the order below, each for all workloads in turn.
+ * The clients and checks of one feature in a simulated run. {@link Workloads} creates them before the brokers start, so
+ * a constructor may set broker options. The run calls the methods in the order below, each for all workloads in turn.
  * Unless stated otherwise, they may advance the simulated time, and throw {@link InvariantViolation} to fail the run.
  */
 interface Workload {
@@ -16,8 +16,8 @@ interface Workload {
     default void start() {}
 
     /**
-     * Restarts the clients after each fault that {@linkplain FaultKind#rollsBack rolls the cluster back}, as the runbook
-     * says. Must not advance the time.
+     * Restarts the clients after each fault that {@linkplain FaultKind#rollsBack rolls the cluster back}, as the
+     * runbook says. Must not advance the time.
      */
     default void afterRollback() {}
 

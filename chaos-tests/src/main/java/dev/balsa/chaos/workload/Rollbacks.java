@@ -18,7 +18,9 @@ public final class Rollbacks {
 
     private final Map<TopicPartition, Long> deletedAgain = new ConcurrentHashMap<>();
 
-    /** Reports that an operator repeats a lost deletion of the records below this offset, which may be new ones by now. */
+    /**
+     * Reports that an operator repeats a lost deletion of the records below this offset, which may be new ones by now.
+     */
     public void onDeletedAgain(TopicPartition partition, long offset) {
         deletedAgain.merge(partition, offset, Math::max);
     }

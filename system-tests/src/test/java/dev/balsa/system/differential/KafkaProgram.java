@@ -71,8 +71,8 @@ public final class KafkaProgram implements Program {
     private boolean rebalancing;
 
     /**
-     * Whether the last rebalance revoked partitions. Kafka's cooperative protocol then runs a second one, and a consumer
-     * that leaves during it reports its partitions as lost ({@code ConsumerCoordinator.onLeavePrepare}).
+     * Whether the last rebalance revoked partitions. Kafka's cooperative protocol then runs a second one, and a
+     * consumer that leaves during it reports its partitions as lost ({@code ConsumerCoordinator.onLeavePrepare}).
      */
     private boolean mayRebalanceAgain;
 

@@ -196,8 +196,8 @@ final class RecoveryPlanner {
     }
 
     /**
-     * A survivor that lags may still count on a voter that a later reassignment has removed. That broker has deleted its
-     * replica, and does not create it again.
+     * A survivor that lags may still count on a voter that a later reassignment has removed. That broker has deleted
+     * its replica, and does not create it again.
      */
     private boolean canVote(ReplicaId voter, List<Survivor> replicas) {
         PartitionAssignment assignment = image.partition(replicas.getFirst().group());
