@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -108,18 +109,20 @@ public final class RangeRepair {
         int broker = brokers.getFirst();
         return entries.read(broker, group, range.firstIndex(), range.lastIndex())
                 .thenAcceptAsync(read -> overwrite(log, range, read, broker), worker)
-                .handleAsync(
-                        (_, thrown) -> thrown == null
+                .handle((_, thrown) -> Optional.ofNullable(thrown))
+                .thenComposeAsync(
+                        thrown -> thrown.isEmpty()
                                 ? repair(log)
                                 : repair(
                                         log,
                                         range,
                                         brokers.subList(1, brokers.size()),
-                                        errors + "; broker " + broker + ": "
-                                                + Objects.requireNonNullElse(thrown.getCause(), thrown)
-                                                        .getMessage()),
-                        worker)
-                .thenCompose(Function.identity());
+                                        errors + "; broker " + broker + ": " + message(thrown.get())),
+                        worker);
+    }
+
+    private static @Nullable String message(Throwable thrown) {
+        return Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage();
     }
 
     private void overwrite(PartitionLog log, CorruptRange range, List<Entry> read, int broker) {
