@@ -22,16 +22,18 @@ public final class ErrorMapper {
     /** Most errors of the operating system are a plain IOException, so only the text tells them apart. */
     private static final List<Symptom> SYMPTOMS = List.of(
             new Symptom("Address already in use", "another port, or stop the process that uses it"),
-            new Symptom(
-                    "cannot listen on|UnknownHostException|ConnectException|SocketException|SocketTimeoutException",
-                    "check the address and the network"),
+            
             new Symptom("Too many open files", "a higher open file limit"),
             new Symptom(
                     "OutOfMemoryError|insufficient memory|Could not reserve enough space", "again with more memory"),
             new Symptom(
                     "No space left on device|Disk quota exceeded|File too large|Input/output error|Read-only file system"
                             + "|(Is|Not) a directory|FileNotFoundException|java\\.nio\\.file\\.\\w+Exception",
-                    "check the path and the disk"));
+                    "check the path and the disk"),
+            // Last, because a broker's log also has the network errors that it has survived.
+            new Symptom(
+                    "cannot listen on|UnknownHostException|ConnectException|SocketException|SocketTimeoutException",
+                    "check the address and the network"));
 
     private ErrorMapper() {}
 

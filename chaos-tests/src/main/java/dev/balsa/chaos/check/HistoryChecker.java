@@ -102,7 +102,7 @@ public final class HistoryChecker {
                 new FencingViolation(historyIndex),
                 new HangingTransaction(historyIndex),
                 new WrongKey(),
-                new EarlyTombstoneRemoval(historyIndex),
+                new EarlyTombstoneRemoval(),
                 new WrongBackup(),
                 new WrongDelivery(),
                 new NonlinearRegister(historyIndex),

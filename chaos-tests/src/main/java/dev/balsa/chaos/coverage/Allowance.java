@@ -48,7 +48,7 @@ public enum Allowance implements Counter {
     COMPACTED_RESTORE("a compacted partition may lack the records that compaction removes"),
 
     /** A lock or a delay ends up to 5 % early. */
-    TIMER_TOLERANCE("Locks and delays are accurate to 5 %."),
+    TIMER_TOLERANCE("Locks and delays end at most 5 % early"),
 
     /** A delay ends early if a leader changes during it, after a majority of the clocks was wrong. */
     DELAY_AFTER_CLOCK_JUMP("A delay can end early if the leader changes during it"),
@@ -80,6 +80,12 @@ public enum Allowance implements Counter {
 
     /** An operation that overlaps one of these two faults counts as having an unknown outcome. */
     ROLLED_BACK_OPERATION("Any other change that was acknowledged in the lost interval can be lost too"),
+
+    /** A group that committed during one of these two faults has an offset beyond the end of its partition. */
+    OFFSET_OF_LOST_RECORD("unless its consumers kept running"),
+
+    /** After one of these two faults, a queue accounts only for the later records, and its totals are not checked. */
+    QUEUE_BEFORE_ROLLBACK("such as an offset commit, a queue's acknowledgement or an ACL"),
 
     /** A transaction that overlaps one of these two faults is incomplete or repeated. */
     TORN_BY_ROLLBACK("Recovery from a lost majority can tear the latest transactions."),

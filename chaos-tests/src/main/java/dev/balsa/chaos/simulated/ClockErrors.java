@@ -8,10 +8,13 @@ import java.util.Set;
 final class ClockErrors {
     private final List<SimulatedMachine> machines;
     private final Set<Integer> jumped = new HashSet<>();
-    private long aheadMs;
+    private final int toleratedClocks;
+ private long aheadMs;
     private long behindMs;
 
-    ClockErrors(List<SimulatedMachine> machines) {
+    /** @param canShrink whether brokers are decommissioned, which lowers the majority */
+ ClockErrors(List<SimulatedMachine> machines, boolean canShrink) {
+ this.toleratedClocks = canShrink ? 1 : (machines.size() - 1) / 2;
         this.machines = machines;
     }
 
@@ -22,8 +25,8 @@ final class ClockErrors {
     }
 
     /**
-     * Reports any change of a clock. Without jumps, the plan keeps a majority right. With them, any two wrong clocks
-     * count as a majority even at different times, since nodes keep their readings and the controllers may change.
+     * Reports any change of a clock. Without jumps, the plan keeps a majority right. With them, clocks that were
+ * wrong at different times count together, since nodes keep each reading for most of a run.
      */
     void onChange() {
         machines.stream()
@@ -40,7 +43,7 @@ final class ClockErrors {
 
     /** Returns by how much data may have expired early so far; 0 if a majority was always right. */
     long boundMs() {
-        return jumped.size() > 1 ? aheadMs + behindMs : 0;
+        return jumped.size() > toleratedClocks ? aheadMs + behindMs : 0;
     }
 
     /** Whether a minute is enough to wait for expiry, which a jump and its correction can each delay by their size. */

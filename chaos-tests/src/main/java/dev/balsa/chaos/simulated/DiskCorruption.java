@@ -18,9 +18,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +133,7 @@ final class DiskCorruption {
 
     private void corrupt(SimulatedMachine machine, List<Path> files, Fault fault, Randomness random) {
         CrashFs disk = machine.disk();
+        Set<Path> changed = new HashSet<>();
         boolean flips = fault.kind() == FaultKind.BIT_FLIP;
         try {
             for (int left = flips ? fault.get(Parameter.FLIPS) : 1; left > 0 && !files.isEmpty(); left--) {
@@ -152,10 +155,14 @@ final class DiskCorruption {
                                 "disk",
                                 position,
                                 fault.kind().text() + " " + file + " at " + position + " of " + size);
+                changed.add(file);
                 if (isImmutable(machine, file)) {
                     unrepaired.put(file, disk.content(file));
                 }
             }
+            // Without these two, a segment whose header is corrupt leaves the log, and repair extends its predecessor.
+            unrepaired.keySet().removeIf(file -> changed.contains(file.resolveSibling("manifest"))
+                    && changed.contains(Path.of(file.toString().replace(".log", ".idx"))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

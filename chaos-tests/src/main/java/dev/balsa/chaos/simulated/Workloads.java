@@ -94,7 +94,7 @@ record Workloads(RecordWorkload records, List<Workload> all) {
                 main,
                 main.withTopic(main.topic() + "-idle", IDLE_PARTITIONS),
                 moved,
-                new CompactionLoad(main),
+                new CompactionLoad(main, cluster.clocks()::boundMs),
                 queues,
                 group);
     }

@@ -112,6 +112,11 @@ public final class BackupLoad {
         return listedMs.putIfAbsent(backupId, nowMs) == null;
     }
 
+    /** Whether the backup was complete before any rollback. */
+    boolean precedesRollbacks(String backupId) {
+        return !main.rollbacks().overlaps(Long.MIN_VALUE, listedMs.getOrDefault(backupId, Long.MAX_VALUE));
+    }
+
     /** Whether a backup may hold what a rollback has lost, so that it cannot be compared with the original. */
     public boolean mayBeRolledBack(String backupId) {
         return main.rollbacks().overlaps(beganMs(backupId), listedMs(backupId));

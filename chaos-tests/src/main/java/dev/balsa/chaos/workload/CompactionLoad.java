@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * The workload for compacted topics. It has two topics of one partition each: one removes tombstones at once, so that
@@ -34,8 +35,11 @@ public final class CompactionLoad {
     }
 
     private final List<Topic> topics;
+ private final LongSupplier clockErrorMs;
 
-    public CompactionLoad(WorkloadContext main) {
+    /** @param clockErrorMs by how much data may expire early, because a majority of the clocks was wrong */
+ public CompactionLoad(WorkloadContext main, LongSupplier clockErrorMs) {
+ this.clockErrorMs = clockErrorMs;
         this.topics = DELETE_RETENTION_MS.stream()
                 .map(retentionMs -> new Topic(
                         main.withTopic(main.topic() + "-compacted-" + retentionMs, 1), retentionMs, new KeyLedger()))
@@ -58,7 +62,7 @@ public final class CompactionLoad {
 
     /** Reads the topic that keeps its tombstones, over and over. */
     RawClient scanner(ClientProcess process, FetchConsistency consistency) {
-        return new KeyScanner(process, topics.getLast(), consistency);
+        return new KeyScanner(process, topics.getLast(), consistency, clockErrorMs);
     }
 
     List<Function<ClientProcess, RawClient>> movers() {

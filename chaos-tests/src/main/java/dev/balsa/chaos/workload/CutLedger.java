@@ -10,6 +10,7 @@ import dev.balsa.chaos.history.Response;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,7 @@ final class CutLedger implements HistoryRecorder {
     private final List<Acknowledged> records = new ArrayList<>();
     private final Map<Long, Transaction> transactions = new TreeMap<>();
     private final Map<Slot, List<Acknowledged>> commits = new LinkedHashMap<>();
+    private final Set<Slot> committedInRollback = new HashSet<>();
     private final Set<String> groups = new TreeSet<>();
 
     /** When each offset was first sent to its slot. */
@@ -83,7 +85,12 @@ final class CutLedger implements HistoryRecorder {
                 offsets.forEach(
                         (partition, offset) -> transaction(number).offsets.put(new Slot(group, partition), offset));
             }
-            case Request.Commit commit -> onOffsetsSent(commit.group(), commit.offsets());
+            case Request.Commit commit -> {
+                onOffsetsSent(commit.group(), commit.offsets());
+                if (rollbacks.isActive()) {
+                    commit.offsets().keySet().forEach(partition -> committedInRollback.add(new Slot(commit.group(), partition)));
+                }
+            }
             default -> {}
         }
         return history.invoked(process, request);
@@ -189,8 +196,10 @@ final class CutLedger implements HistoryRecorder {
         topic.forEach((partition, contents) -> {
             Slot slot = new Slot(group, partition);
             long lowest = highest(commits.getOrDefault(slot, List.of()), partition, beganMs);
-            // A consumer that ran through a rollback may have committed the position of a lost record.
-            long highest = rollbacks.hasBegun() ? Long.MAX_VALUE : contents.end();
+            boolean isBeyondEnd = offsets.getOrDefault(partition, -1L) > contents.end();
+            long highest = coverage.allows(Allowance.OFFSET_OF_LOST_RECORD, isBeyondEnd && committedInRollback.contains(slot))
+                    ? Long.MAX_VALUE
+                    : contents.end();
             List<Transaction> writers = transactions.values().stream()
                     .filter(transaction -> transaction.offsets.containsKey(slot))
                     .toList();

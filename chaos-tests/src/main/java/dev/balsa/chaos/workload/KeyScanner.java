@@ -1,17 +1,21 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.FetchConsistency;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** Reads a compacted topic from its start again and again, and reports tombstones that are gone too early. */
 final class KeyScanner extends KeyReader {
-    private long position;
+    private final LongSupplier clockErrorMs;
+ private long position;
 
-    KeyScanner(ClientProcess process, CompactionLoad.Topic topic, FetchConsistency consistency) {
-        super(process, topic, consistency);
+    KeyScanner(ClientProcess process, CompactionLoad.Topic topic, FetchConsistency consistency, LongSupplier clockErrorMs) {
+ super(process, topic, consistency);
+ this.clockErrorMs = clockErrorMs;
     }
 
     @Override
@@ -21,7 +25,9 @@ final class KeyScanner extends KeyReader {
                 position,
                 (data, records) -> {
                     operation.succeeded(new Response.Done());
-                    long sinceMs = process.nowMs() - topic.tombstoneLifetimeMs();
+                    long errorMs = clockErrorMs.getAsLong();
+ context.coverage().allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, errorMs > 0);
+ long sinceMs = process.nowMs() - topic.tombstoneLifetimeMs() + errorMs;
                     List<String> missing =
                             topic.ledger().missingTombstones(records, position, data.getNextOffset(), sinceMs);
                     context.history()

@@ -53,7 +53,7 @@ public final class Load implements AutoCloseable {
     private final Set<LoadKind> kinds;
 
     private final BackupLoad backups;
-    private boolean hasClockJumps;
+    private volatile boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
 
@@ -85,7 +85,7 @@ public final class Load implements AutoCloseable {
                 idlePartitions.isEmpty() ? context : context.withPartitions(idlePartitions),
                 List.of(),
                 // Keys derive from values, so those of the other workloads would multiply the keys that passes rewrite.
-                new CompactionLoad(context.withOwnValues()),
+                new CompactionLoad(context.withOwnValues(), () -> hasClockJumps ? Integer.MAX_VALUE : 0),
                 new QueueLoad(context, QueueLoad.Cleanup.NONE, Set.of(QueueLoad.Variant.LIBRARIES)),
                 new Topics.Group(context.group() + "-plain", MEMBERS, SESSION_MS));
         for (LoadKind kind : LoadKind.values()) {

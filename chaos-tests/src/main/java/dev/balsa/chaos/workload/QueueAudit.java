@@ -36,7 +36,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
     }
 
     private List<String> violations(QueueLedger ledger, DrainedQueue drained) {
-        if (load.firstNewOffsets.isEmpty()) {
+        if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !load.firstNewOffsets.isEmpty())) {
             return drained.violations(ledger.attempts());
         }
         return drained.violationsOfNewRecords(
@@ -68,10 +68,10 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                 client,
                 Objects.requireNonNull(load.results).partition(0),
                 Long.MAX_VALUE,
-                results -> forEachQueue((ledger, next) -> restored(ledger, beganMs, results.end(), next), then));
+                results -> forEachQueue((ledger, next) -> restored(ledger, beganMs, backups.precedesRollbacks(backupId), results.end(), next), then));
     }
 
-    private void restored(QueueLedger original, long beganMs, long resultsEnd, Runnable then) {
+    private void restored(QueueLedger original, long beganMs, boolean precedesRollbacks, long resultsEnd, Runnable then) {
         QueueSpec queue = original.queue();
         QueueLedger copy = new QueueLedger(queue);
         queue.describe(client, state -> {
@@ -91,8 +91,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                                         .filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT)
                                         .count());
                         if (!load.coverage.allows(
-                                Allowance.ROLLED_BACK_OPERATION,
-                                load.jobs.rollbacks().hasBegun())) {
+                                Allowance.QUEUE_BEFORE_ROLLBACK, !precedesRollbacks)) {
                             load.report(
                                     queue,
                                     drained.violationsOfRestore(

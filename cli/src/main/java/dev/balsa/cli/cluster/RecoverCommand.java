@@ -86,18 +86,24 @@ final class RecoverCommand extends AdminCommand {
         Set<String> topics = plan.partitions().stream()
                 .map(partition -> partition.partition().topic())
                 .collect(Collectors.toSet());
+        boolean recoversMetadata = topics.contains("__metadata");
         List<String> effects = new ArrayList<>();
+        if (recoversMetadata) {
+            // A restarted survivor does not know which of its metadata entries were committed.
+            effects.add("The table may be incomplete until the metadata is recovered. Any other partition without a live "
+                    + "majority is recovered too, and may lose its latest records.");
+        }
         if (!topics.isEmpty()) {
             effects.add("All members of all consumer groups have to join again.");
         }
-        if (topics.stream().anyMatch(topic -> !topic.startsWith("__"))) {
+        if (recoversMetadata || topics.stream().anyMatch(topic -> !topic.startsWith("__"))) {
             effects.add(
                     "New records reuse the offsets of lost ones. Restart the producers and consumers that kept running.");
             effects.add(
                     "Records that were deleted shortly before the loss may return, and queues may deliver accepted records again. "
                             + "Repeat recent deletions; a tiered topic may be unreadable at its start until you do.");
         }
-        if (topics.contains("__metadata")) {
+        if (recoversMetadata) {
             effects.add(
                     "Topics, users and ACLs that were deleted shortly before the loss may return. Delete them again.");
             effects.add(

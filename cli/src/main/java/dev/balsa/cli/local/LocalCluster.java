@@ -132,18 +132,10 @@ final class LocalCluster {
         if (!isLost(brokerId)) {
             return false;
         }
-        List<Integer> controllers =
-                IntStream.rangeClosed(1, layout.controllers().size()).boxed().toList();
-        List<Integer> lost = new ArrayList<>();
-        for (int id : controllers) {
-            if (isLost(id)) {
-                lost.add(id);
-            }
-        }
-        if (lost.size() > (controllers.size() - 1) / 2) {
+        if (lostDirectories(members()).equals(members())) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
-                    "the data directories of brokers " + lost + " are missing, so the controller quorum is lost",
+                    "the data directories of all brokers are missing",
                     "restore them, or start a new cluster with another --dir");
         }
         Path config = configFile(brokerId);
@@ -153,6 +145,22 @@ final class LocalCluster {
             DurableFile.write(config, options + "\n" + votersOption(layout) + "\n");
         }
         return true;
+    }
+
+    /** Whether a majority of the initial controllers has lost its data, which takes a forced recovery. */
+    boolean hasLostMajority() throws IOException {
+        int controllers = layout.controllers().size();
+        return lostDirectories(IntStream.rangeClosed(1, controllers).boxed().toList()).size() > (controllers - 1) / 2;
+    }
+
+    private List<Integer> lostDirectories(List<Integer> brokerIds) throws IOException {
+        List<Integer> lost = new ArrayList<>();
+        for (int id : brokerIds) {
+            if (isLost(id)) {
+                lost.add(id);
+            }
+        }
+        return lost;
     }
 
     /** Returns the ids of the brokers that have not been decommissioned. */

@@ -16,7 +16,8 @@ class RecoverCommandTest {
         assertEquals("", sideEffects());
         assertTrue(sideEffects("orders").contains("deleted shortly before the loss may return"));
         assertFalse(sideEffects("orders", "__groups").contains("object.store.takeover"));
-        assertTrue(sideEffects("__metadata").contains("NO BACKUPS until you set object.store.takeover"));
+        assertTrue(sideEffects("__metadata").contains("New records reuse the offsets"), "more partitions may follow");
+ assertTrue(sideEffects("__metadata").contains("NO BACKUPS until you set object.store.takeover"));
     }
 
     private static String sideEffects(String... topics) {

@@ -79,6 +79,11 @@ public final class DecisionRound {
         for (GroupRequest.RemoveMember removal : stale) {
             Group group = Objects.requireNonNull(state.group(removal.group()));
             Member member = Objects.requireNonNull(group.member(removal.memberId()));
+            if (group.classic() == null && group.members().size() == 1) {
+                // A member may join again under its id, so it must not get an epoch that it had in the lost entries.
+                append(List.of(new GroupRecord.AssignmentMade(
+                        group.name(), group.epoch() + MemberDecider.RECOVERY_EPOCH_GAP, group.assignor(), group.topics())));
+            }
             apply(
                     removal,
                     MemberDecider.remove(

@@ -26,8 +26,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles member joins, heartbeats, revocation acknowledgements, leaves and expiry. */
 final class MemberDecider {
-    /** The epochs that a join skips for each fenced directory, so that it reuses none that a recovery has lost. */
-    private static final long RECOVERY_EPOCH_GAP = 1 << 16;
+    /**
+     * Exceeds the epochs that a forced recovery may have lost. A group that the survivor knew without members, or not at
+     * all, skips this many for each fenced directory.
+     */
+    static final long RECOVERY_EPOCH_GAP = 1 << 16;
 
     private final HeartbeatValidator validator;
     private final GroupSettings settings;

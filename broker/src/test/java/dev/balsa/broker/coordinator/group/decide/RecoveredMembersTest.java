@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.FailureException;
 import java.util.List;
@@ -33,6 +36,19 @@ class RecoveredMembersTest {
         coordinator.handle(join(0));
         coordinator.handle(join(1));
         assertEquals(2, members(), "members that have joined since the recovery stay");
+    }
+
+    @Test
+    void oldGroupSkipsTheLostEpochsToo() throws FailureException {
+        long oldEpoch = 1_000_000;
+        coordinator.state = new GroupsState(GroupsState.EMPTY.groups(), PendingOffsets.EMPTY, oldEpoch, 0, MetadataVersion.NONE);
+        coordinator.follower = coordinator.state;
+        coordinator.handle(TestCoordinator.join("member", "a"));
+        coordinator.topics.fenceDirectory();
+
+        coordinator.handle(TestCoordinator.join("member", "a"));
+
+        assertTrue(coordinator.member("member").epoch() > oldEpoch + MemberDecider.RECOVERY_EPOCH_GAP);
     }
 
     private int members() {
