@@ -22,7 +22,6 @@ public final class ErrorMapper {
     /** Most errors of the operating system are a plain IOException, so only the text tells them apart. */
     private static final List<Symptom> SYMPTOMS = List.of(
             new Symptom("Address already in use", "another port, or stop the process that uses it"),
-            
             new Symptom("Too many open files", "a higher open file limit"),
             new Symptom(
                     "OutOfMemoryError|insufficient memory|Could not reserve enough space", "again with more memory"),

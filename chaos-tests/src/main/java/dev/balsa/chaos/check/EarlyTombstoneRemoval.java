@@ -6,15 +6,13 @@ import java.util.List;
 
 /** Detects a tombstone that was removed before {@code delete.retention.ms}. */
 final class EarlyTombstoneRemoval implements Checker {
-    
-    private final Findings findings = new Findings(Anomaly.EARLY_TOMBSTONE_REMOVAL);
 
-    
+    private final Findings findings = new Findings(Anomaly.EARLY_TOMBSTONE_REMOVAL);
 
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.TombstonesChecked(String partition, List<String> missing)) {
-            
+
             findings.countCheck();
             missing.forEach(tombstone -> findings.add("a read of " + partition + " lacks " + tombstone, line.number()));
         }

@@ -9,12 +9,12 @@ final class ClockErrors {
     private final List<SimulatedMachine> machines;
     private final Set<Integer> jumped = new HashSet<>();
     private final int toleratedClocks;
- private long aheadMs;
+    private long aheadMs;
     private long behindMs;
 
     /** @param canShrink whether brokers are decommissioned, which lowers the majority */
- ClockErrors(List<SimulatedMachine> machines, boolean canShrink) {
- this.toleratedClocks = canShrink ? 1 : (machines.size() - 1) / 2;
+    ClockErrors(List<SimulatedMachine> machines, boolean canShrink) {
+        this.toleratedClocks = canShrink ? 1 : (machines.size() - 1) / 2;
         this.machines = machines;
     }
 
@@ -26,7 +26,7 @@ final class ClockErrors {
 
     /**
      * Reports any change of a clock. Without jumps, the plan keeps a majority right. With them, clocks that were
- * wrong at different times count together, since nodes keep each reading for most of a run.
+     * wrong at different times count together, since nodes keep each reading for most of a run.
      */
     void onChange() {
         machines.stream()

@@ -161,8 +161,10 @@ final class DiskCorruption {
                 }
             }
             // Without these two, a segment whose header is corrupt leaves the log, and repair extends its predecessor.
-            unrepaired.keySet().removeIf(file -> changed.contains(file.resolveSibling("manifest"))
-                    && changed.contains(Path.of(file.toString().replace(".log", ".idx"))));
+            unrepaired
+                    .keySet()
+                    .removeIf(file -> changed.contains(file.resolveSibling("manifest"))
+                            && changed.contains(Path.of(file.toString().replace(".log", ".idx"))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -75,11 +75,7 @@ final class SimulatedOperator {
             case RESTORE -> machine.restore();
             case DELETE_STATE -> machine.deleteState();
             case CUT_OFF -> forEachLink(broker, context.network()::cut);
-            case RECONNECT -> {
-                // Otherwise the old connections would deliver what the lost brokers had sent.
-                context.network().reset(broker);
-                forEachLink(broker, context.network()::heal);
-            }
+            case RECONNECT -> forEachLink(broker, context.network()::heal);
         }
         if ((action == Action.WIPE || action == Action.RESTORE) && random.chance(CRASH_PROBABILITY)) {
             supervisor.crashDuringStartup(broker, random.between(1, OperatorPlan.BOOTSTRAP_STEPS));

@@ -86,7 +86,12 @@ public final class SimulatedRun {
                 network,
                 backups == null ? main : backups.context(),
                 machines.stream().map(SimulatedMachine::id).toList());
-        cluster = new SimulatedCluster(context, machines, features, new ClockErrors(machines, features.contains(Feature.MEMBERSHIP)), new Waiter(world));
+        cluster = new SimulatedCluster(
+                context,
+                machines,
+                features,
+                new ClockErrors(machines, features.contains(Feature.MEMBERSHIP)),
+                new Waiter(world));
         if (world.random("balance").chance(0.5)) {
             cluster.addOptions(Map.of("leader.rebalance.delay.ms", "2000"));
         }

@@ -35,11 +35,11 @@ public final class CompactionLoad {
     }
 
     private final List<Topic> topics;
- private final LongSupplier clockErrorMs;
+    private final LongSupplier clockErrorMs;
 
     /** @param clockErrorMs by how much data may expire early, because a majority of the clocks was wrong */
- public CompactionLoad(WorkloadContext main, LongSupplier clockErrorMs) {
- this.clockErrorMs = clockErrorMs;
+    public CompactionLoad(WorkloadContext main, LongSupplier clockErrorMs) {
+        this.clockErrorMs = clockErrorMs;
         this.topics = DELETE_RETENTION_MS.stream()
                 .map(retentionMs -> new Topic(
                         main.withTopic(main.topic() + "-compacted-" + retentionMs, 1), retentionMs, new KeyLedger()))

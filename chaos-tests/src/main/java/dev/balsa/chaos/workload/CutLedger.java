@@ -88,7 +88,9 @@ final class CutLedger implements HistoryRecorder {
             case Request.Commit commit -> {
                 onOffsetsSent(commit.group(), commit.offsets());
                 if (rollbacks.isActive()) {
-                    commit.offsets().keySet().forEach(partition -> committedInRollback.add(new Slot(commit.group(), partition)));
+                    commit.offsets()
+                            .keySet()
+                            .forEach(partition -> committedInRollback.add(new Slot(commit.group(), partition)));
                 }
             }
             default -> {}
@@ -197,9 +199,10 @@ final class CutLedger implements HistoryRecorder {
             Slot slot = new Slot(group, partition);
             long lowest = highest(commits.getOrDefault(slot, List.of()), partition, beganMs);
             boolean isBeyondEnd = offsets.getOrDefault(partition, -1L) > contents.end();
-            long highest = coverage.allows(Allowance.OFFSET_OF_LOST_RECORD, isBeyondEnd && committedInRollback.contains(slot))
-                    ? Long.MAX_VALUE
-                    : contents.end();
+            long highest =
+                    coverage.allows(Allowance.OFFSET_OF_LOST_RECORD, isBeyondEnd && committedInRollback.contains(slot))
+                            ? Long.MAX_VALUE
+                            : contents.end();
             List<Transaction> writers = transactions.values().stream()
                     .filter(transaction -> transaction.offsets.containsKey(slot))
                     .toList();

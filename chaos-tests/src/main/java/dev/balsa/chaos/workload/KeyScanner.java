@@ -11,11 +11,15 @@ import java.util.function.LongSupplier;
 /** Reads a compacted topic from its start again and again, and reports tombstones that are gone too early. */
 final class KeyScanner extends KeyReader {
     private final LongSupplier clockErrorMs;
- private long position;
+    private long position;
 
-    KeyScanner(ClientProcess process, CompactionLoad.Topic topic, FetchConsistency consistency, LongSupplier clockErrorMs) {
- super(process, topic, consistency);
- this.clockErrorMs = clockErrorMs;
+    KeyScanner(
+            ClientProcess process,
+            CompactionLoad.Topic topic,
+            FetchConsistency consistency,
+            LongSupplier clockErrorMs) {
+        super(process, topic, consistency);
+        this.clockErrorMs = clockErrorMs;
     }
 
     @Override
@@ -26,8 +30,8 @@ final class KeyScanner extends KeyReader {
                 (data, records) -> {
                     operation.succeeded(new Response.Done());
                     long errorMs = clockErrorMs.getAsLong();
- context.coverage().allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, errorMs > 0);
- long sinceMs = process.nowMs() - topic.tombstoneLifetimeMs() + errorMs;
+                    context.coverage().allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, errorMs > 0);
+                    long sinceMs = process.nowMs() - topic.tombstoneLifetimeMs() + errorMs;
                     List<String> missing =
                             topic.ledger().missingTombstones(records, position, data.getNextOffset(), sinceMs);
                     context.history()

@@ -68,10 +68,14 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                 client,
                 Objects.requireNonNull(load.results).partition(0),
                 Long.MAX_VALUE,
-                results -> forEachQueue((ledger, next) -> restored(ledger, beganMs, backups.precedesRollbacks(backupId), results.end(), next), then));
+                results -> forEachQueue(
+                        (ledger, next) ->
+                                restored(ledger, beganMs, backups.precedesRollbacks(backupId), results.end(), next),
+                        then));
     }
 
-    private void restored(QueueLedger original, long beganMs, boolean precedesRollbacks, long resultsEnd, Runnable then) {
+    private void restored(
+            QueueLedger original, long beganMs, boolean precedesRollbacks, long resultsEnd, Runnable then) {
         QueueSpec queue = original.queue();
         QueueLedger copy = new QueueLedger(queue);
         queue.describe(client, state -> {
@@ -90,8 +94,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                                 copy.attempts().stream()
                                         .filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT)
                                         .count());
-                        if (!load.coverage.allows(
-                                Allowance.QUEUE_BEFORE_ROLLBACK, !precedesRollbacks)) {
+                        if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !precedesRollbacks)) {
                             load.report(
                                     queue,
                                     drained.violationsOfRestore(

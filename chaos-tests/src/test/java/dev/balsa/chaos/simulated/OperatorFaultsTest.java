@@ -41,13 +41,16 @@ class OperatorFaultsTest {
                 kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.checkResult().reportedLosses() > 0, result::toString);
     }
 
-    /** The planned time decides whether the survivor is down or cut off. */
+    /** The planned time decides whether the survivor is down or cut off. The lag outlasts a timeout of the sender. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void recoveryFromALaggingSurvivorLosesRecords(int atMs) {
         Fault wipe = Fault.of(FaultKind.WIPE_WHILE_LAGGING);
-        SimulatedResult result =
-                SimulatedRun.run(1, with(new PlannedFault(1, atMs, 3_000, wipe, new Target.Broker(1))));
+        SimulatedResult result = SimulatedRun.run(
+                1,
+                OPTIONS.withBrokers(3)
+                        .withPlan(new Plan(
+                                0, 9_000, List.of(new PlannedFault(1, atMs, 8_000, wipe, new Target.Broker(1))))));
         assertTrue(result.passed(), result::toString);
         assertTrue(result.coverage().get(Allowance.LOST_IN_RECOVERY) > 0, result::toString);
     }

@@ -90,8 +90,9 @@ final class RecoverCommand extends AdminCommand {
         List<String> effects = new ArrayList<>();
         if (recoversMetadata) {
             // A restarted survivor does not know which of its metadata entries were committed.
-            effects.add("The table may be incomplete until the metadata is recovered. Any other partition without a live "
-                    + "majority is recovered too, and may lose its latest records.");
+            effects.add(
+                    "The table may be incomplete until the metadata is recovered. Any other partition without a live "
+                            + "majority is recovered too, and may lose its latest records.");
         }
         if (!topics.isEmpty()) {
             effects.add("All members of all consumer groups have to join again.");

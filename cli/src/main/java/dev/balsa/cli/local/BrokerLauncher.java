@@ -22,8 +22,9 @@ final class BrokerLauncher {
             terminal.progress("broker " + brokerId
                     + " has lost its data directory; it restarts with an empty one and replicates from its peers");
             if (cluster.hasLostMajority()) {
-                terminal.progress("most controllers have lost their data; unless you have done so, run `balsa cluster recover` "
-                        + "in another terminal, or the brokers cannot become ready");
+                terminal.progress(
+                        "most controllers have lost their data; unless you have done so, run `balsa cluster recover` "
+                                + "in another terminal, or the brokers cannot become ready");
             }
         }
         started.put(brokerId, BrokerLog.fromEndOf(cluster.process(brokerId).log()));

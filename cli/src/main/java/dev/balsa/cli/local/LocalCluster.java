@@ -150,7 +150,9 @@ final class LocalCluster {
     /** Whether a majority of the initial controllers has lost its data, which takes a forced recovery. */
     boolean hasLostMajority() throws IOException {
         int controllers = layout.controllers().size();
-        return lostDirectories(IntStream.rangeClosed(1, controllers).boxed().toList()).size() > (controllers - 1) / 2;
+        return lostDirectories(IntStream.rangeClosed(1, controllers).boxed().toList())
+                        .size()
+                > (controllers - 1) / 2;
     }
 
     private List<Integer> lostDirectories(List<Integer> brokerIds) throws IOException {

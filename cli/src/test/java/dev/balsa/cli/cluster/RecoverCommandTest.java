@@ -17,7 +17,7 @@ class RecoverCommandTest {
         assertTrue(sideEffects("orders").contains("deleted shortly before the loss may return"));
         assertFalse(sideEffects("orders", "__groups").contains("object.store.takeover"));
         assertTrue(sideEffects("__metadata").contains("New records reuse the offsets"), "more partitions may follow");
- assertTrue(sideEffects("__metadata").contains("NO BACKUPS until you set object.store.takeover"));
+        assertTrue(sideEffects("__metadata").contains("NO BACKUPS until you set object.store.takeover"));
     }
 
     private static String sideEffects(String... topics) {

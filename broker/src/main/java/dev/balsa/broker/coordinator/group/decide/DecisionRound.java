@@ -82,7 +82,10 @@ public final class DecisionRound {
             if (group.classic() == null && group.members().size() == 1) {
                 // A member may join again under its id, so it must not get an epoch that it had in the lost entries.
                 append(List.of(new GroupRecord.AssignmentMade(
-                        group.name(), group.epoch() + MemberDecider.RECOVERY_EPOCH_GAP, group.assignor(), group.topics())));
+                        group.name(),
+                        group.epoch() + MemberDecider.RECOVERY_EPOCH_GAP,
+                        group.assignor(),
+                        group.topics())));
             }
             apply(
                     removal,

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** Handles member joins, heartbeats, revocation acknowledgements, leaves and expiry. */
 final class MemberDecider {
     /**
-     * Exceeds the epochs that a forced recovery may have lost. A group that the survivor knew without members, or not at
-     * all, skips this many for each fenced directory.
+     * Exceeds the epochs that a forced recovery may have lost. A group that the survivor knew without members, or not
+     * at all, skips this many for each fenced directory.
      */
     static final long RECOVERY_EPOCH_GAP = 1 << 16;
 

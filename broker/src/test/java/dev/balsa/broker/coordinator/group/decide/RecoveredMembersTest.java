@@ -41,7 +41,8 @@ class RecoveredMembersTest {
     @Test
     void oldGroupSkipsTheLostEpochsToo() throws FailureException {
         long oldEpoch = 1_000_000;
-        coordinator.state = new GroupsState(GroupsState.EMPTY.groups(), PendingOffsets.EMPTY, oldEpoch, 0, MetadataVersion.NONE);
+        coordinator.state =
+                new GroupsState(GroupsState.EMPTY.groups(), PendingOffsets.EMPTY, oldEpoch, 0, MetadataVersion.NONE);
         coordinator.follower = coordinator.state;
         coordinator.handle(TestCoordinator.join("member", "a"));
         coordinator.topics.fenceDirectory();
