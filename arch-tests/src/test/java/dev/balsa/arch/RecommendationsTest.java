@@ -64,7 +64,7 @@ class RecommendationsTest {
                                     GroupOptions.ALL.keySet(),
                                     Set.of(
                                             DIRECTORY_ID,
-                                            DynamicOptions.STORE_TAKEOVER,
+                                            DynamicOptions.STORE_TAKEOVER.name(),
                                             DynamicOptions.LEADER_THROTTLE,
                                             DynamicOptions.FOLLOWER_THROTTLE))
                             .flatMap(Set::stream),

@@ -472,8 +472,10 @@ class GroupCoordinatorTest {
         fixture.tick(50);
         fixture.raft.commitAll();
         assertTrue(fixture.coordinator.isServing());
-        assertEquals(4, member("a").target().size());
         assertEquals(new MetadataVersion(1, 9), state().metadataVersion());
+        assertTrue(group().members().isEmpty(), "members join again after a recovery");
+        fixture.joinAndCommit("a");
+        assertEquals(4, member("a").target().size());
     }
 
     private void sendHeartbeat(String member) {
