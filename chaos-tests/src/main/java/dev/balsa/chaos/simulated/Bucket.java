@@ -21,7 +21,7 @@ import java.util.function.BiPredicate;
 /** The objects of a simulated store. Fails the run as soon as a manifest names a missing or damaged object. */
 final class Bucket {
     private final MemoryObjectStore objects = new MemoryObjectStore();
-    /** What the brokers get in place of some objects, which stay intact for the checks. */
+    /** The corrupt content that brokers read for some objects. The originals stay intact for the checks. */
     private final MemoryObjectStore corrupted = new MemoryObjectStore();
 
     private final Coverage coverage;

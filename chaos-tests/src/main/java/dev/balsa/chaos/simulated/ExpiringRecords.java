@@ -31,7 +31,7 @@ final class ExpiringRecords {
     private static final Invariant INVARIANT = Invariant.EXPIRING_TRANSACTIONS;
     private static final int TIMEOUT_MS = 1_000;
 
-    /** What the producer or a reader knows of a transaction. An open one is not committed. */
+    /** The outcome of a transaction, as far as its producer or a reader knows. An open one is not committed. */
     enum Outcome {
         NOT_COMMITTED,
         UNKNOWN,
