@@ -81,6 +81,21 @@ class DiskFullTest {
         assertEquals(40, log.storedIndex());
     }
 
+    @Test
+    void closesOnAFullDiskAndKeepsItsEntries() throws IOException {
+        for (int i = 1; i <= 15; i++) {
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+        }
+        fixture.runUntilIdle();
+        fixture.disk.limitByQuota(0);
+        log.onCommitted(15);
+        fixture.store().close();
+        assertEquals(0, fixture.disk.openHandles());
+        fixture.disk.limitByQuota(Long.MAX_VALUE);
+        fixture.open();
+        assertEquals(15, fixture.log(1).recovered().lastIndex());
+    }
+
     /** No new file triggers the next checkpoint, because the journal has none left. */
     @Test
     void checkpointThatMetAFullDiskIsRepeated() {

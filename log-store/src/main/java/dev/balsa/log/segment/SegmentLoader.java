@@ -66,6 +66,7 @@ final class SegmentLoader {
         }
         reportMissingFiles(closed);
         ActiveSegment active = openActive(header);
+        requireOldestSegment(manifest, closed, header, active.logStartOffset());
         dropDeleted(closed, active.logStartOffset());
         List<ClosedSegment> segments = closed.entrySet().stream()
                 .map(one -> new ClosedSegment(directory.log(one.getKey()), one.getValue(), null))
@@ -128,9 +129,40 @@ final class SegmentLoader {
         return true;
     }
 
+    /**
+     * Fails if the log would start late, because nothing tells which entries an older segment holds. Repair cannot
+     * restore them, since no preceding segment can be extended.
+     */
+    private void requireOldestSegment(
+            @Nullable Manifest manifest,
+            NavigableMap<Long, SegmentSummary> closed,
+            SegmentHeader active,
+            long logStartOffset)
+            throws IOException {
+        SegmentHeader first =
+                closed.isEmpty() ? active : closed.firstEntry().getValue().header();
+        if (!manifestStale || first.baseOffset() <= logStartOffset) {
+            return;
+        }
+        for (long number : olderSegments()) {
+            boolean isDeleted = manifest != null && number < manifest.startNumber();
+            if (!isDeleted && (closed.isEmpty() || number < closed.firstKey())) {
+                throw headerLost(directory.log(number));
+            }
+        }
+    }
+
+    private static CorruptEntryException headerLost(Path segment) {
+        return new CorruptEntryException(
+                segment,
+                0,
+                "the segment header is corrupt or missing and cannot be reconstructed. If the other replicas are healthy,"
+                        + " keep a copy of the data directory, start with an empty one and let this broker join as a"
+                        + " new replica");
+    }
+
     /** Completes deletions that were pending when the broker stopped. */
     private void deleteSegmentsBefore(long start) throws IOException {
-
         List<Long> obsolete =
                 olderSegments().stream().filter(number -> number < start).toList();
         if (!obsolete.isEmpty()) {
@@ -198,7 +230,7 @@ final class SegmentLoader {
             }
             if (header == null || !mayHaveNumber(header, number, numbers, knownSummaries)) {
                 // Its entry range is unknown. The gap will be reported as corruption at the end of the previous
-                // segment.
+                // segment, if there is one.
                 continue;
             }
             found.put(number, rebuildSummary(number, header, next, knownSummaries));
@@ -288,8 +320,7 @@ final class SegmentLoader {
             header = number == 0 ? inferFirstHeader() : null;
         }
         if (header == null) {
-            throw new CorruptEntryException(
-                    path, 0, "the segment header is corrupt or missing and cannot be reconstructed");
+            throw headerLost(path);
         }
         corruption.add(new CorruptRange(
                 path,

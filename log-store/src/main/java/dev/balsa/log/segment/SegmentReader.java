@@ -1,6 +1,8 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.ParallelIo;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 
 /** Finds and reads entries in the segments of one log. Thread-safe. */
 final class SegmentReader {
@@ -20,12 +23,14 @@ final class SegmentReader {
     private static final int MAX_SHARE_RUN_BYTES = 16 << 10;
 
     private final SegmentDirectory directory;
+    private final CorruptRanges corruption;
 
     /** Rebuilt indexes by segment number, until the writer persists them. */
     private final ConcurrentSkipListMap<Long, IndexFile> rebuiltIndexes = new ConcurrentSkipListMap<>();
 
-    SegmentReader(SegmentDirectory directory) {
+    SegmentReader(SegmentDirectory directory, CorruptRanges corruption) {
         this.directory = directory;
+        this.corruption = corruption;
     }
 
     /** Entries from {@code index} on, which the segment must hold, up to its end or {@code maxBytes}, at least one. */
@@ -44,10 +49,30 @@ final class SegmentReader {
         int row = rows.rowForIndex(index, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.index(row) <= index;
         try (FrameCursor cursor = cursor(segment, rows, covered ? row : -1, maxBytes)) {
+            skipCorruptRanges(cursor, segment, next -> next.index() <= index);
             while (cursor.header().index() < index) {
                 cursor.skip();
             }
             return task.apply(cursor);
+        }
+    }
+
+    /**
+     * Moves the cursor past the known corrupt ranges that precede the wanted entry. A corrupt entry header would
+     * otherwise hide the intact entries up to the next row of the index.
+     */
+    private void skipCorruptRanges(FrameCursor cursor, ReadableSegment segment, Predicate<EntryHeader> mayStartAt)
+            throws IOException {
+        for (CorruptRange range : corruption.ranges()) {
+            long position = range.endPosition();
+            if (range.file().equals(segment.path())
+                    && position > cursor.position()
+                    && position + EntryFrame.HEADER_BYTES <= cursor.readableEnd()) {
+                EntryHeader next = cursor.validHeaderAt(position);
+                if (next != null && next.index() == range.lastIndex() + 1 && mayStartAt.test(next)) {
+                    cursor.moveTo(position, next.index(), next.baseOffset());
+                }
+            }
         }
     }
 
@@ -57,6 +82,7 @@ final class SegmentReader {
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.offset(row) <= offset;
         try (FrameCursor cursor = cursor(segment, rows, covered ? row : -1, 0)) {
+            skipCorruptRanges(cursor, segment, next -> next.baseOffset() <= offset);
             while (cursor.header().nextOffset() <= offset) {
                 cursor.skip();
             }

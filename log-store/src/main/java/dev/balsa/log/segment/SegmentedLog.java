@@ -50,9 +50,9 @@ public final class SegmentedLog implements AutoCloseable {
             SegmentDirectory directory, RaftGroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
-        this.reader = new SegmentReader(directory);
-        this.scrub = new SegmentScrub(directory);
         this.corruption = new CorruptRanges(opened.corruption());
+        this.reader = new SegmentReader(directory, corruption);
+        this.scrub = new SegmentScrub(directory);
         this.active = opened.active();
         this.directoryChanged = opened.directoryChanged();
         this.manifestStale = opened.manifestStale();

@@ -15,6 +15,7 @@ import dev.balsa.log.checkpoint.GroupRemoval;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.directory.SpaceReserve;
 import dev.balsa.log.directory.StoreLayout;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.io.StorageThread;
@@ -720,8 +721,14 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 return;
             }
             commit.writeHints();
-            segmentWriter.storeAll();
-            closeFiles();
+            try {
+                segmentWriter.storeAll();
+            } catch (IOException failed) {
+                // On a full disk the entries stay in the journal, from which the next start replays them.
+                var _ = DiskFull.rethrowUnlessFull(failed);
+            } finally {
+                closeFiles();
+            }
             if (failure.hasFailed()) {
                 throw new IOException(failure.cause());
             }

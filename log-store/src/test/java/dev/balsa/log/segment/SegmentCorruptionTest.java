@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
@@ -44,7 +45,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
     }
 
     @Test
-    void corrupt_header_affects_at_most_one_index_interval() throws IOException {
+    void unreported_corrupt_header_affects_at_most_one_index_interval() throws IOException {
         Location location = dataIn(closedFile(2), 2);
         disk.flipBit(location.file(), location.position() + 9, 2);
         reopen();
@@ -59,6 +60,53 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
                         && other.position() < location.position() + SETTINGS.indexIntervalBytes() + 700)
                 .count();
         assertTrue(unreadable >= 1 && unreadable <= intervalEntries, unreadable + " of " + intervalEntries);
+    }
+
+    /** A replica that stalled on these entries would never be repaired, since no corrupt range lists them. */
+    @Test
+    void entries_after_a_reported_corrupt_header_are_readable() throws IOException {
+        CrashFs intact = disk.afterKill();
+        for (Location location : locations.values()) {
+            if (location.file().equals(closedFile(2))) {
+                disk = intact.afterKill();
+                disk.flipBit(location.file(), location.position() + 9, 2);
+                reopen();
+                for (long bytes = 1; bytes > 0; ) {
+                    bytes = log.scrub(1 << 20);
+                }
+                int expected = location.entry().kind() == EntryKind.DATA ? 2 : 1;
+                assertEquals(expected, countUnreadable("corrupt " + location));
+            }
+        }
+    }
+
+    @Test
+    void log_does_not_open_without_its_oldest_segment() throws IOException {
+        Path oldest = loseOldestSegment(closedFile(1));
+        CorruptEntryException lost = assertThrows(CorruptEntryException.class, this::reopen);
+        assertEquals(oldest, lost.file());
+        assertTrue(String.valueOf(lost.getMessage()).contains("start with an empty one"), lost.getMessage());
+    }
+
+    @Test
+    void log_opens_without_a_segment_below_its_start_offset() throws IOException {
+        loseOldestSegment(closedFile(2));
+        long start = SegmentNames.number(closedFile(1));
+        reopen();
+        assertEquals(start, log.startOffset());
+        assertEquals(List.of(), log.corruption());
+    }
+
+    /** Deletes the first segment, and corrupts everything that describes the second one, which it returns. */
+    private Path loseOldestSegment(Path logStart) throws IOException {
+        Path oldest = closedFile(1);
+        appendControl(EntryKind.LOG_START, ControlPayload.logStart(SegmentNames.number(logStart)));
+        assertTrue(log.retire(SegmentNames.number(oldest), Long.MAX_VALUE, checkpoint.segmentNumber()));
+        log.force();
+        disk.flipBit(oldest, 30, 1);
+        disk.flipBit(SegmentNames.index(DIRECTORY, SegmentNames.number(oldest)), 60, 1);
+        disk.flipBit(SegmentNames.manifest(DIRECTORY), 50, 1);
+        return oldest;
     }
 
     @Test
