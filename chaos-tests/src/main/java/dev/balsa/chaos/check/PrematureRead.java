@@ -1,5 +1,7 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
+
 /**
  * Detects a committed read of a record or offset before its producer requested the commit. This includes abandoned
  * transactions. {@link AbortedRead} reports reads after an abort.
@@ -20,7 +22,13 @@ final class PrematureRead implements Checker {
                 continue;
             }
             findings.countCheck();
-            if (isAfter(transaction.commitRequestLine(), seenLine) && isAfter(transaction.abortedLine(), seenLine)) {
+            if (isAfter(transaction.commitRequestLine(), seenLine)
+                    && isAfter(transaction.abortedLine(), seenLine)
+                    && !historyIndex
+                            .allowances()
+                            .allows(
+                                    Allowance.COMMITTED_BY_REPEATED_EPOCH,
+                                    historyIndex.rollbacks().isDiverged(transaction.beginLine()))) {
                 findings.add(
                         "a committed read returned a part of " + transaction + " before its commit was requested",
                         transaction.beginLine(),

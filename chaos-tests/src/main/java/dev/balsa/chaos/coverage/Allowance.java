@@ -90,6 +90,8 @@ public enum Allowance implements Counter {
     /** A transaction that overlaps one of these two faults is incomplete or repeated. */
     TORN_BY_ROLLBACK("Recovery from a lost majority can tear the latest transactions."),
 
+    /** A transaction that begins during a rollback without a witness is committed by a later one of its id. */
+    COMMITTED_BY_REPEATED_EPOCH("its transaction can commit the records of an unfinished one from that interval"),
     /** Records that were deleted during one of these two faults return, and the operator deletes them again. */
     RETURNED_RECORDS("Records and topics that were deleted in that interval return."),
 

@@ -331,7 +331,10 @@ final class SimulatedInjector {
         }
         clocks.onChange();
         return clock.is(Parameter.CORRECTED)
-                ? () -> brokers.forEach(broker -> machine(broker).setClockError(0))
+                ? () -> {
+                    brokers.forEach(broker -> machine(broker).setClockError(0));
+                    clocks.onChange();
+                }
                 : () -> {};
     }
 

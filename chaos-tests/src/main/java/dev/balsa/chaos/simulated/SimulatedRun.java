@@ -90,7 +90,7 @@ public final class SimulatedRun {
                 context,
                 machines,
                 features,
-                new ClockErrors(machines, features.contains(Feature.MEMBERSHIP)),
+                new ClockErrors(machines, world::nowMs, features.contains(Feature.MEMBERSHIP)),
                 new Waiter(world));
         if (world.random("balance").chance(0.5)) {
             cluster.addOptions(Map.of("leader.rebalance.delay.ms", "2000"));

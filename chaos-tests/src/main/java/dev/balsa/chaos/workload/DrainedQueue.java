@@ -63,11 +63,15 @@ final class DrainedQueue {
      * Checks only the records that were written after a rollback. The totals also count earlier ones.
      *
      * @param firstOffsets the offset of the first such record, by partition number
+     * @param firstLetterOffset the offset of the first dead letter that was written after the rollback
      */
-    List<String> violationsOfNewRecords(List<QueueAttempt> attempts, IntToLongFunction firstOffsets) {
+    List<String> violationsOfNewRecords(
+            List<QueueAttempt> attempts, IntToLongFunction firstOffsets, long firstLetterOffset) {
         Predicate<Position> isOld = position -> position.offset() < firstOffsets.applyAsLong(position.partition());
         records.keySet().removeIf(isOld);
         letters.keySet().removeIf(isOld);
+        letters.values().forEach(copies -> copies.removeIf(letter -> letter.getOffset() < firstLetterOffset));
+        letters.values().removeIf(List::isEmpty);
         return wrongRecords(attempts.stream()
                 .filter(attempt -> !isOld.test(attempt.position()))
                 .toList());

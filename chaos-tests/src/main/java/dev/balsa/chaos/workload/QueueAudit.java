@@ -42,7 +42,8 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
         return drained.violationsOfNewRecords(
                 load.durableAttempts(ledger),
                 partition -> load.firstNewOffsets.getOrDefault(
-                        ledger.queue().partitions().get(partition), 0L));
+                        ledger.queue().partitions().get(partition), 0L),
+                load.firstNewOffsets.getOrDefault(load.deadLetters.partition(0), 0L));
     }
 
     private void completeLifecycle(Runnable then) {
@@ -189,12 +190,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     load.deadLetters.partition(0),
                     Long.MAX_VALUE,
                     letters -> then.accept(new DrainedQueue(
-                            queue,
-                            state.getCounts(),
-                            logs,
-                            letters.all()
-                                    .tailMap(load.firstNewOffsets.getOrDefault(load.deadLetters.partition(0), 0L))
-                                    .values())));
+                            queue, state.getCounts(), logs, letters.all().values())));
         }
     }
 }

@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.raft.liveness.Route;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -119,9 +120,8 @@ final class WireProducer extends WireClient {
             batch.operation().failed(failure(error, true));
         } else if (!isRetriable(error) && batches.indexOf(batch) == 0) {
             // No earlier batch explains the gap. Kafka's producer would write this one again under a new identity.
-            batches.removeFirst()
-                    .operation()
-                    .failed(failure(error, attempts == 1 || error != Errors.UNKNOWN_PRODUCER_ID));
+            // The error covers only this attempt: a partition that has forgotten the producer may hold an earlier one.
+            batches.removeFirst().operation().failed(failure(error, attempts == 1));
             batches.forEach(later -> later.operation().unknown(failure(error, false)));
             batches.clear();
             producerId = -1;
