@@ -75,10 +75,10 @@ class VerifyTest {
                     ExitCode.OK, run("verify", "-b", bootstrap, "--seconds", "10", "--output", output), out::toString);
             assertTrue(out.toString().contains("no faults are injected: broker 1"), out::toString);
             assertNothingIsLeft(cluster);
-            // No records are sent, so the run is void.
+            // Too few records are sent, so the run is void.
             assertEquals(
                     2,
-                    run("verify", "-b", bootstrap, "--seconds", "10", "--load", "admin", "--output", output),
+                    run("verify", "-b", bootstrap, "--seconds=10", "--load=admin", "--rate=1", "--output", output),
                     out::toString);
             assertTrue(out.toString().contains("VOID: "), out::toString);
             assertNothingIsLeft(cluster);
