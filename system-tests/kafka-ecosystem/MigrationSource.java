@@ -32,7 +32,7 @@ public class MigrationSource {
             producer.commitTransaction();
 
             var start = Map.of(new TopicPartition("mirrored-large", 0), new OffsetAndMetadata(0));
-            for (String group : List.of("unread", "connect-sink")) {
+            for (String group : List.of("unread", "connect-archive")) {
                 admin.alterConsumerGroupOffsets(group, start).all().get();
             }
         }

@@ -170,7 +170,7 @@ def mirror(cluster):
     maker.until("it copied the large records", slowly(lambda: sizes() == ["2000000", "5000000", "3"]))
     maker.until("the group had no lag", slowly(lambda: sum(committed("migrants")) == count))
     comparison = Program("the comparison", command, "--compare", *arguments)
-    for group in ("unread", "connect-sink"):
+    for group in ("unread", "connect-archive"):
         check(committed(group) == [0], f"{group} has the offsets {committed(group)}")
     for topic, options in {"mirrored": ["retention.ms=31536000000", "cleanup.policy=compact", "max.message.bytes=3000000"],
                            "mirrored-prepared": ["retention.ms=-1", "max.message.bytes=4000000"]}.items():
@@ -183,13 +183,13 @@ def mirror(cluster):
     check(kcat(source, "-P", "-t", "mirrored-prepared", text="rejected\n").returncode == 0, "the write to Kafka failed")
     cluster.balsa("group", "reset-offsets", "unread", "--to", "latest", "--yes").finish()
     check(exit_code(maker) == 1 and any("RecordTooLargeException" in line for line in maker.errors), f"MirrorMaker ended{maker.tail()}")
-    cluster.balsa("group", "delete", "connect-sink", "--yes").finish()
+    cluster.balsa("group", "delete", "connect-archive", "--yes").finish()
     check(kcat(source, "-P", "-t", "mirrored", "-p", "0", "-K", "=", text="late=record\n").returncode == 0, "the write to Kafka failed")
     late = sum(line.startswith("0 ") for line in expected)
     comparison = Program("the second comparison", command, "--compare", *arguments)
     check(exit_code(comparison) == 1 and comparison.lines == [
         f"difference: mirrored-0 lacks the record at Kafka's offset {late} as its key's latest",
-        "difference: group connect-sink on mirrored-large-0 has no offset on Balsa; it should be 0",
+        "difference: group connect-archive on mirrored-large-0 has no offset on Balsa; it should be 0",
         "difference: group unread on mirrored-large-0 can skip records: its offset on Balsa is 3, not 0",
         "difference: mirrored-prepared has retention.ms=31536000000 on Kafka and 3600000 on Balsa",
         "difference: mirrored-prepared has max.message.bytes=3000000 on Kafka and 10 on Balsa",
