@@ -3,6 +3,7 @@ package dev.balsa.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
@@ -185,18 +186,34 @@ class DiskFullTest {
         assertEquals(13, fixture.log(1).recovered().hardState().term());
     }
 
-    @Test
-    void startsOnFullDiskUsingReserve() throws IOException {
+    private void cutPowerBeforeSegmentsAreSynced() throws IOException {
         for (int i = 1; i <= 15; i++) {
             fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
             fixture.store().stepJournal();
             log.onCommitted(i);
         }
         fixture.writer().append(log, fixture.vote(9));
-        fixture.store().stepJournal();
-        fixture.store().stepJournal();
-        // Unsynced segment data is lost, and another process has taken its space.
+        // Writes a commit hint, without which the replay would keep the entries in memory.
+        fixture.store().close();
         fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
+    }
+
+    @Test
+    void startWithoutSpaceForTheReplayNamesARemedyThatWorks() throws IOException {
+        cutPowerBeforeSegmentsAreSynced();
+        fixture.disk.limitByQuota(0);
+        String error =
+                String.valueOf(assertThrows(IOException.class, fixture::open).getMessage());
+        assertTrue(error.contains("free space outside the data directory"), error);
+        fixture.disk.limitByQuota(Long.MAX_VALUE);
+        fixture.open();
+        assertEquals(15, fixture.log(1).recovered().lastIndex());
+    }
+
+    @Test
+    void startsOnFullDiskUsingReserve() throws IOException {
+        cutPowerBeforeSegmentsAreSynced();
+        // Another process has taken the space of the lost data.
         fixture.disk.delete(RESERVE);
         try (FileHandle reserve = fixture.disk.create(RESERVE)) {
             reserve.write(ByteBuffer.allocate(RESERVE_BYTES / 2), 0);

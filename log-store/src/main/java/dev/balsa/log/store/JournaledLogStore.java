@@ -352,6 +352,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                     directories);
         } catch (AccessDeniedException e) {
             throw DataDirectory.accessDenied(directory, e);
+        } catch (IOException e) {
+            throw new IOException(
+                    "the disk of " + directory + " has too little space to create or replay the journal ("
+                            + DiskFull.rethrowUnlessFull(e).getMessage()
+                            + "); free space outside the data directory, and start the broker again",
+                    e);
         }
     }
 

@@ -46,8 +46,10 @@ public final class DirectoryMonitor {
         long nowNanos = clock.nanos();
         if (nowNanos - nextCheckNanos >= 0) {
             nextCheckNanos = nowNanos + CORRUPTION_CHECK_NANOS;
-            checkScrubProgress();
+            // In this order, the ranges include all findings of the pass.
+            StoreStats stats = store.stats();
             checkCorruption(store.corruption());
+            checkScrubProgress(stats);
         }
     }
 
@@ -75,8 +77,7 @@ public final class DirectoryMonitor {
         }
     }
 
-    private void checkScrubProgress() {
-        StoreStats stats = store.stats();
+    private void checkScrubProgress(StoreStats stats) {
         if (stats.scrubPasses() > loggedScrubPasses) {
             loggedScrubPasses = stats.scrubPasses();
             LOG.info(

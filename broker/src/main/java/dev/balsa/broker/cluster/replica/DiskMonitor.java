@@ -93,7 +93,11 @@ public final class DiskMonitor {
         return logFailure == null ? stateFailure.get() : logFailure;
     }
 
+    /** Asks the stores, since the last poll may precede the end of a scrub pass. */
     public DiskStats stats() {
-        return new DiskStats(health().name(), corruptRanges().size(), repair.repaired());
+        int corruptRanges = logs.directories().stream()
+                .mapToInt(store -> store.corruption().size())
+                .sum();
+        return new DiskStats(health().name(), corruptRanges, repair.repaired());
     }
 }
