@@ -108,6 +108,8 @@ public enum Allowance implements Counter {
     OFFSETS_EXPIRED_WHEN_IDLE("its group stays empty for longer than `offsets.retention.minutes`"),
     /** A clock that is ahead just after all nodes were down makes producers expire early by that much. */
     PRODUCERS_FORGOTTEN_AFTER_RESTART("So does one clock that is that far ahead after all nodes have restarted"),
+    /** A start on a full disk fails if the broker is new, or if the disk was filled after a power cut. */
+    START_NEEDS_SPACE("unless it is new, or another program has filled the disk after a power cut"),
     /** The operator replaces the disk of a broker whose corrupt range no peer can supply. */
     UNREPAIRABLE_RANGE("if it has to replay corrupt entries that the other replicas have deleted");
 

@@ -160,14 +160,21 @@ final class DiskCorruption {
                     unrepaired.put(file, disk.content(file));
                 }
             }
-            // Without these two, a segment whose header is corrupt leaves the log, and repair extends its predecessor.
-            unrepaired
-                    .keySet()
-                    .removeIf(file -> changed.contains(file.resolveSibling("manifest"))
-                            && changed.contains(Path.of(file.toString().replace(".log", ".idx"))));
+            unrepaired.keySet().removeIf(file -> leavesTheLog(file, changed));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * Whether the files that list this one are corrupt too, so that it is a leftover. Repair then extends the preceding
+     * segment, or the replica copies the compacted records that it still needs.
+     */
+    private static boolean leavesTheLog(Path file, Set<Path> corrupt) {
+        return file.toString().endsWith(".compacted")
+                ? corrupt.contains(file.resolveSibling("compacted"))
+                : corrupt.contains(file.resolveSibling("manifest"))
+                        && corrupt.contains(Path.of(file.toString().replace(".log", ".idx")));
     }
 
     /** Follows the error message. The handler stays, because a later start may be the first to read a corrupt block. */

@@ -31,6 +31,7 @@ final class SimulatedAdmin extends RawClient {
 
     private boolean isRecovering;
     private Runnable healthListener = () -> {};
+    private Consumer<ClusterProblem> problemListener = _ -> {};
 
     SimulatedAdmin(ClientProcess process, WorkloadContext context, List<SimulatedMachine> machines) {
         super(process, context);
@@ -59,6 +60,11 @@ final class SimulatedAdmin extends RawClient {
     /** Runs the listener at each verdict that counts as healthy. */
     void onHealthy(Runnable listener) {
         healthListener = listener;
+    }
+
+    /** Passes the listener each problem of a verdict that someone waits on, unless the cluster has diverged. */
+    void onProblem(Consumer<ClusterProblem> listener) {
+        problemListener = listener;
     }
 
     private void recover(List<Integer> lostBrokers, long deadlineMs, Runnable then) {
@@ -127,6 +133,9 @@ final class SimulatedAdmin extends RawClient {
             waiting.forEach(waiter -> waiter.then().run());
             endTurn();
             return;
+        }
+        if (!waiting.isEmpty() && diverged.isEmpty()) {
+            response.getProblemsList().forEach(problemListener);
         }
         if (waiting.stream().anyMatch(Waiter::clearsQuarantine)) {
             diverged.forEach(problem -> machines.get(problem.getBrokerId() - 1).clearQuarantine());

@@ -10,6 +10,7 @@ import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Misconfiguration;
@@ -115,6 +116,11 @@ final class SimulatedMachine {
     private boolean isJournalDue;
     private boolean isJournalIdle;
     private boolean isCutPending;
+    /** From a power cut until the next successful start, the disk may lack segments that the journal can rebuild. */
+    private boolean hasLostPower;
+    /** Whether the disk was filled meanwhile, which has taken the space of those segments. */
+    private boolean wasFilledAfterPowerCut;
+
     private @Nullable String fatal;
 
     /** Set from the moment at which the process handles SIGTERM. */
@@ -439,7 +445,11 @@ final class SimulatedMachine {
                 throw new InvariantViolation("no-exception", "broker " + id + ": " + e, e);
             }
         }
-        hasJournal |= process != null && node != null && node.broker() != null;
+        if (process != null && node != null && node.broker() != null) {
+            hasJournal = true;
+            hasLostPower = false;
+            wasFilledAfterPowerCut = false;
+        }
         MetadataImage image = image();
         if (image.version() != watchedVersion) {
             watchedVersion = image.version();
@@ -460,8 +470,9 @@ final class SimulatedMachine {
             if (changesMembership && reason.contains("was decommissioned")) {
                 wipe();
                 start();
-            } else if (!hasJournal && reason.contains("No space left on device")) {
-                // A new broker cannot create its journal on a full disk. It must start once there is space.
+            } else if (reason.contains("No space left on device")
+                    && world.coverage().allows(Allowance.START_NEEDS_SPACE, !hasJournal || wasFilledAfterPowerCut)) {
+                // It must start once there is space.
                 world.queue().in(RESTART_DELAY_US, this::start);
             } else if (mistake == Misconfiguration.NONE
                     && !(reason.startsWith(FAILED_START) && startFailureHandler.test(reason))) {
@@ -607,6 +618,7 @@ final class SimulatedMachine {
         if (self == null) {
             network.onPowerLost(host());
             disk = disk.afterPowerCut(random);
+            hasLostPower = true;
             return;
         }
         isCutPending = true;
@@ -627,6 +639,7 @@ final class SimulatedMachine {
         network.onPowerLost(host());
         terminate(self);
         disk = disk.afterPowerCut(random);
+        hasLostPower = true;
         crashStateStore();
     }
 
@@ -756,6 +769,7 @@ final class SimulatedMachine {
 
     /** Fills the disk to a random level at which the broker rejects records. The next restart finds space again. */
     void fillDisk() {
+        wasFilledAfterPowerCut |= hasLostPower;
         disk.leaveFree(random.between(0, SimulatedPlatform.RESERVE_BYTES / 2 - 1));
     }
 

@@ -108,6 +108,7 @@ public final class SimulatedRun {
         admin.onHealthy(services::onHealthy);
         workloads.addAll(drawn.all());
         workloads.add(services);
+        admin.onProblem(problem -> workloads.forEach(workload -> workload.onProblem(problem)));
     }
 
     static long us(long ms) {

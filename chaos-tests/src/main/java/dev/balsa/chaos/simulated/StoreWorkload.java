@@ -2,9 +2,11 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.proto.v1.ClusterProblem;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** Gives the brokers an object store, and checks in the end that it holds only what is needed. */
 final class StoreWorkload implements Workload {
@@ -14,8 +16,12 @@ final class StoreWorkload implements Workload {
     /** The ids of the topics that a broker knew during a rollback, which may have lost their creation. */
     private final Set<UUID> rolledBackTopics = new HashSet<>();
 
+    private @Nullable ReturnedRecordsCleaner cleaner;
+    private Clients cleaners;
+
     StoreWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
+        this.cleaners = new Clients(cluster.context());
         this.bucket = new Bucket(cluster.world().coverage());
         for (SimulatedMachine machine : cluster.machines()) {
             machine.connect(bucket);
@@ -36,15 +42,29 @@ final class StoreWorkload implements Workload {
     }
 
     @Override
+    public void onProblem(ClusterProblem problem) {
+        if (problem.getKind().equals("OBJECT_CORRUPT")
+                && cluster.main().rollbacks().hasBegun()
+                && (cleaner == null || cleaner.isDone())) {
+            cleaner = startCleaner();
+        }
+    }
+
+    @Override
     public void settle() {
         if (cluster.main().rollbacks().hasBegun()) {
-            Clients clients = new Clients(cluster.context());
-            ReturnedRecordsCleaner cleaner = clients.start(
-                            process -> new ReturnedRecordsCleaner(process, cluster, bucket), 1, 1)
-                    .get();
-            cluster.waiter().until(Invariant.LIVENESS, cleaner::isDone, cleaner::obstacle);
-            clients.stop();
+            ReturnedRecordsCleaner last = startCleaner();
+            cluster.waiter().until(Invariant.LIVENESS, last::isDone, last::obstacle);
+            cleaners.stop();
         }
+    }
+
+    /** Replaces the previous cleaner. */
+    private ReturnedRecordsCleaner startCleaner() {
+        cleaners.stop();
+        cleaners = new Clients(cluster.context());
+        return cleaners.start(process -> new ReturnedRecordsCleaner(process, cluster, bucket), 1, 1)
+                .get();
     }
 
     @Override

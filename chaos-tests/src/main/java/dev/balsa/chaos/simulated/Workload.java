@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.simulation.engine.InvariantViolation;
 
 /**
@@ -20,6 +21,9 @@ interface Workload {
      * runbook says. Must not advance the time.
      */
     default void afterRollback() {}
+
+    /** Follows the advice for a problem that keeps the operator waiting for health. Must not advance the time. */
+    default void onProblem(ClusterProblem problem) {}
 
     /** Ends the workload's own disruptions, once the faults are healed. */
     default void settle() {}
