@@ -520,7 +520,8 @@ public final class PartitionReplica implements TransactionParticipant {
                 leadership.leaderId(),
                 leadership.isLeader(),
                 reads.startOffset(),
-                reads.highWatermark());
+                reads.highWatermark(),
+                reads.startsLate());
     }
 
     private void updateAbortedMemory() {

@@ -9,7 +9,9 @@ import dev.balsa.broker.error.LeaderAddress;
  * @param leads whether this replica is that leader
  * @param logStartOffset the offset of the oldest record
  * @param highWatermark the offset after the last record known to be committed
+ * @param startsLate whether it lacks old records without knowing of their deletion
  */
-public record ReplicaView(int term, int leaderId, boolean leads, long logStartOffset, long highWatermark) {
-    static final ReplicaView INITIAL = new ReplicaView(0, LeaderAddress.UNKNOWN_ID, false, 0, 0);
+public record ReplicaView(
+        int term, int leaderId, boolean leads, long logStartOffset, long highWatermark, boolean startsLate) {
+    static final ReplicaView INITIAL = new ReplicaView(0, LeaderAddress.UNKNOWN_ID, false, 0, 0, false);
 }

@@ -65,7 +65,8 @@ final class ReportMessages {
                 .setVoter(replica.voter())
                 .setVoters(replica.voters())
                 .setSizeBytes(replica.sizeBytes())
-                .setWaiting(replica.waiting());
+                .setWaiting(replica.waiting())
+                .setStartsLate(replica.startsLate());
         TieringStatus tiering = replica.tiering();
         if (!tiering.equals(TieringStatus.NONE)) {
             wire.getTieringBuilder()
@@ -153,7 +154,8 @@ final class ReportMessages {
                 wire.hasHaltReason() ? wire.getHaltReason() : null,
                 wire.getProgressList().stream().map(ReportMessages::decode).toList(),
                 wire.hasSizeBytes() ? wire.getSizeBytes() : BrokerReport.UNKNOWN,
-                wire.hasTiering() ? decode(wire.getTiering()) : TieringStatus.NONE);
+                wire.hasTiering() ? decode(wire.getTiering()) : TieringStatus.NONE,
+                wire.getStartsLate());
     }
 
     private static TieringStatus decode(GetReportResponse.Tiering wire) {

@@ -224,6 +224,7 @@ public final class BrokerInspector {
                 group.haltReason(),
                 progress,
                 group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN,
-                partition == null ? TieringStatus.NONE : partition.tiering());
+                partition == null ? TieringStatus.NONE : partition.tiering(),
+                partition != null && partition.view().startsLate());
     }
 }

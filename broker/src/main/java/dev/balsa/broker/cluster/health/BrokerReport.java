@@ -84,6 +84,7 @@ public record BrokerReport(
      * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report
      *     progress
      * @param sizeBytes of its segments and compacted files; {@link #UNKNOWN} on releases that do not report it
+     * @param startsLate it lacks old records without knowing of their deletion
      */
     public record Replica(
             boolean leader,
@@ -97,7 +98,8 @@ public record BrokerReport(
             @Nullable String haltReason,
             List<Progress> progress,
             long sizeBytes,
-            TieringStatus tiering) {}
+            TieringStatus tiering,
+            boolean startsLate) {}
 
     /**
      * A leader's view of one replica.

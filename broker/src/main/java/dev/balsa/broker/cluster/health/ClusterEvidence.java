@@ -11,12 +11,14 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -145,6 +147,7 @@ record ClusterEvidence(
                 .filter(partition -> !image.backups().isRestoring(partition.id().topic()))
                 .toList();
         problems.addUnavailable(inService);
+        lostRecords().forEach(problems::addLostRecords);
         problems.addReplicas(
                 Stream.concat(Stream.of(controller), inService.stream()).toList());
         var store = new ObjectStoreFindings(image.backups(), reports, controller.leaderId(), inService);
@@ -163,6 +166,20 @@ record ClusterEvidence(
                                 store.warnings().stream())
                         .flatMap(part -> part)
                         .toList());
+    }
+
+    /** Returns, by broker id, the partitions whose oldest records that broker has lost. */
+    private SortedMap<Integer, List<PartitionId>> lostRecords() {
+        SortedMap<Integer, List<PartitionId>> lost = new TreeMap<>();
+        image.topics()
+                .forEach((name, topic) -> topic.partitions().forEach(partition -> {
+                    for (int id : group(partition.group(), image.targetReplicas(partition))
+                            .brokersWithLostRecords()) {
+                        lost.computeIfAbsent(id, _ -> new ArrayList<>())
+                                .add(new PartitionId(name, partition.partition()));
+                    }
+                }));
+        return lost;
     }
 
     private Stream<ClusterHealth.Problem> differingDefaults() {

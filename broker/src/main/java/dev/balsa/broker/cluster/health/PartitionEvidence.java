@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
 final class PartitionEvidence {
     private static final BrokerReport.Replica NONE = new BrokerReport.Replica(
-            false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of(), UNKNOWN, TieringStatus.NONE);
+            false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of(), UNKNOWN, TieringStatus.NONE, false);
     private static final Comparator<BrokerReport.Replica> MOST_RECENT = Comparator.comparingInt(
                     BrokerReport.Replica::term)
             .thenComparing(BrokerReport.Replica::leader)
@@ -82,6 +82,25 @@ final class PartitionEvidence {
     boolean isBehind(ReplicaId observer) {
         Progress seen = progress.get(observer);
         return !newest.progress().isEmpty() && !assigned.contains(observer) && (seen == null || !seen.caughtUp());
+    }
+
+    /**
+     * Returns the brokers whose replicas have lost their oldest records. A replica that is in sync has every entry that
+     * deletes records, so nothing else explains why it starts later than another one.
+     */
+    List<Integer> brokersWithLostRecords() {
+        List<Integer> inSync = progress.values().stream()
+                .filter(seen -> state(seen) == State.IN_SYNC)
+                .map(seen -> seen.replica().brokerId())
+                .filter(id -> hosted(id).term() == newest.term() && hosted(id).logStartOffset() != UNKNOWN)
+                .toList();
+        long earliestOffset = inSync.stream()
+                .mapToLong(id -> hosted(id).logStartOffset())
+                .min()
+                .orElse(0);
+        return inSync.stream()
+                .filter(id -> hosted(id).startsLate() && hosted(id).logStartOffset() > earliestOffset)
+                .toList();
     }
 
     Availability availability() {

@@ -94,6 +94,14 @@ final class ProblemList {
         }
     }
 
+    void addLostRecords(int brokerId, List<PartitionId> partitions) {
+        add(
+                Kind.DISK_CORRUPT,
+                brokerId,
+                "broker " + brokerId + " has lost the files with the oldest records of " + names(partitions)
+                        + ", which other replicas still have; start it with an empty data directory");
+    }
+
     void addController(PartitionHealth metadataLog) {
         if (!metadataLog.hasLeader()) {
             add(

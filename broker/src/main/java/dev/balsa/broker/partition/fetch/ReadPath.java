@@ -131,6 +131,17 @@ public final class ReadPath {
         return Math.max(producers.remote().logStartOffset(localStartOffset()), committedStartOffset);
     }
 
+    /**
+     * Whether this replica lacks old records that, as far as it knows, were neither deleted, compacted nor tiered.
+     * Either it has lost files, or it has yet to receive the entry that deleted them.
+     */
+    public boolean startsLate() {
+        long deletedOffset = Math.max(committedStartOffset, log.deletedOffset());
+        long movedOffset =
+                Math.max(producers.remote().endOffset(), log.compacted().endOffset());
+        return localStartOffset() > Math.max(deletedOffset, movedOffset);
+    }
+
     private long localStartOffset() {
         return Math.max(log.startOffset(), snapshotOffset);
     }

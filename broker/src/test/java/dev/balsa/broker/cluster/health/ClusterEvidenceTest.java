@@ -70,7 +70,7 @@ class ClusterEvidenceTest {
 
     private static BrokerReport.Replica follower(int term, long commitIndex, @Nullable String haltReason) {
         return new BrokerReport.Replica(
-                false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of(), 0, TieringStatus.NONE);
+                false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of(), 0, TieringStatus.NONE, false);
     }
 
     private void addBroker(ReplicaId id) {
@@ -121,7 +121,7 @@ class ClusterEvidenceTest {
 
     private static BrokerReport.Replica leader(boolean waiting, Progress... progress) {
         return new BrokerReport.Replica(
-                true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress), 0, TieringStatus.NONE);
+                true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress), 0, TieringStatus.NONE, false);
     }
 
     private ClusterEvidence evidence(Map<RaftGroupId, PartitionEvidence> earlier) {
@@ -355,9 +355,33 @@ class ClusterEvidenceTest {
                     .put(
                             GROUP,
                             new BrokerReport.Replica(
-                                    false, 0, 0, 0, 0, false, 0, false, null, List.of(), 0, TieringStatus.NONE));
+                                    false, 0, 0, 0, 0, false, 0, false, null, List.of(), 0, TieringStatus.NONE, false));
         }
         assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
+    void lateStartIsALossOnlyOnAReplicaThatIsInSync() {
+        report(2).replicas().put(GROUP, startingAt(5, false));
+        assertEquals(List.of(), lostRecords(), "it is the first to apply a deletion");
+
+        report(2).replicas().put(GROUP, startingAt(5, true));
+        assertEquals(List.of(2), lostRecords());
+
+        lead(GROUP, inSync(1), new Progress(id(2), true, true, false, 5, 0), inSync(3));
+        assertEquals(List.of(), lostRecords(), "it has yet to receive the deletion");
+    }
+
+    private static BrokerReport.Replica startingAt(long offset, boolean startsLate) {
+        return new BrokerReport.Replica(
+                false, 2, 10, offset, 7, true, 3, false, null, List.of(), 0, TieringStatus.NONE, startsLate);
+    }
+
+    private List<Integer> lostRecords() {
+        return evidence(Map.of()).verdict().problems().stream()
+                .filter(problem -> problem.kind() == ClusterHealth.Kind.DISK_CORRUPT)
+                .map(ClusterHealth.Problem::brokerId)
+                .toList();
     }
 
     @Test

@@ -9,7 +9,19 @@ import org.junit.jupiter.api.Test;
 class LogStartPollerTest {
     private static BrokerReport.Replica oneOfThree(int term, long logStartOffset, boolean isVoter) {
         return new BrokerReport.Replica(
-                false, term, 100, logStartOffset, 100, isVoter, 3, false, null, List.of(), 0, TieringStatus.NONE);
+                false,
+                term,
+                100,
+                logStartOffset,
+                100,
+                isVoter,
+                3,
+                false,
+                null,
+                List.of(),
+                0,
+                TieringStatus.NONE,
+                false);
     }
 
     @Test
