@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.compaction;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
+import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.PartitionLog;
@@ -21,6 +22,7 @@ public final class CompactionTrigger implements LogRetention.Compaction {
     private final RaftGroup group;
     private final PartitionLog log;
     private final CommittedProducers producers;
+    private final EmptySegmentTime emptySegment = new EmptySegmentTime();
 
     public CompactionTrigger(RaftGroup group, PartitionLog log, CommittedProducers producers) {
         this.group = group;
@@ -34,7 +36,8 @@ public final class CompactionTrigger implements LogRetention.Compaction {
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
         long appliedOffset = log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
         CompactionPlan.Log view = new CompactionPlan.Log(
-                SegmentExtent.withPlausibleTimes(log.segmentExtents(), time.plausibleUntilMs()),
+                SegmentExtent.withPlausibleTimes(
+                        emptySegment.correct(log.segmentExtents(), time), time.plausibleUntilMs()),
                 log.compacted().prefix(),
                 log.startOffset(),
                 Math.min(appliedOffset, producers.transactions().stableOffset(appliedOffset)));

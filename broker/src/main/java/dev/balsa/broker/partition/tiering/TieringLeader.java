@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.tiering;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.tiering.TieringPlan.Step;
+import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;
@@ -39,6 +40,7 @@ final class TieringLeader {
     }
 
     private final TieredReplica replica;
+    private final EmptySegmentTime emptySegment = new EmptySegmentTime();
     private final Supplier<Optional<RetentionPolicy>> policies;
     private volatile Progress progress = Progress.NONE;
     private boolean isClosed;
@@ -133,7 +135,7 @@ final class TieringLeader {
         return TieringPlan.of(
                 policy.tiering(),
                 replica.producers().remote(),
-                replica.log().segmentExtents(),
+                emptySegment.correct(replica.log().segmentExtents(), time),
                 replica.logStartOffset().getAsLong(),
                 nowMs,
                 time.plausibleUntilMs());

@@ -59,6 +59,7 @@ public final class LogRetention {
     private final Supplier<Optional<RetentionPolicy>> policy;
     private final long checkNanos;
     private final RareBranches branches;
+    private final EmptySegmentTime emptySegment = new EmptySegmentTime();
 
     private @Nullable RetentionPolicy checkedPolicy;
     private int checkedTerm;
@@ -170,7 +171,7 @@ public final class LogRetention {
     private void check(RetentionPolicy current) {
         ClusterTime time = clock.now();
         long storedIndex = log.storedIndex();
-        var extents = remote.prependTo(log.retentionExtents());
+        var extents = emptySegment.correct(remote.prependTo(log.retentionExtents()), time);
         // Remote segments that this replica does not know expire only together with a later one.
         long knownOffset = extents.isEmpty() || !remote.mayHaveRecords()
                 ? 0
