@@ -5,6 +5,8 @@ import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.CompactionLoad;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that no producer, transactional id or offset expires before its time, and tells the history that time. */
@@ -18,6 +20,7 @@ final class ExpiryOracle {
     private final Coverage coverage;
     private final HistoryEvent.Expiry options;
     private HistoryEvent.@Nullable Expiry recorded;
+    private List<Integer> starts = List.of();
     private long coldUntilMs;
 
     /** By how much a clock was ahead after all nodes had been down. Such a clock may have dated new data. */
@@ -36,7 +39,7 @@ final class ExpiryOracle {
     /** Follows the errors of the clocks until the run ends. */
     void watchClocks() {
         long nowMs = cluster.world().nowMs();
-        if (cluster.machines().stream().noneMatch(SimulatedMachine::isRunning)) {
+        if (wereAllDown()) {
             coldUntilMs = nowMs + COLD_MS;
         }
         if (nowMs < coldUntilMs) {
@@ -52,6 +55,21 @@ final class ExpiryOracle {
             cluster.main().history().event(earliest);
         }
         cluster.world().queue().in(SimulatedRun.us(POLL_MS), this::watchClocks);
+    }
+
+    /** Whether no node has been running since the previous poll. An operator may restart nodes between two polls. */
+    private boolean wereAllDown() {
+        List<SimulatedMachine> machines = cluster.machines();
+        List<Integer> before = starts;
+        starts = countStarts();
+        return !before.isEmpty()
+                && IntStream.range(0, before.size())
+                        .noneMatch(i ->
+                                machines.get(i).isRunning() && before.get(i).equals(starts.get(i)));
+    }
+
+    private List<Integer> countStarts() {
+        return cluster.machines().stream().map(SimulatedMachine::starts).toList();
     }
 
     /** Whether a wait suffices for everything to expire, including what a wrong clock has dated. */

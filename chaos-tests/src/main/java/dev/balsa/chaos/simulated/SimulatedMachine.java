@@ -341,6 +341,10 @@ final class SimulatedMachine {
         return state;
     }
 
+    int starts() {
+        return starts;
+    }
+
     boolean isRunning() {
         return process != null;
     }

@@ -30,13 +30,17 @@ public record ObjectStoreMonitor(
                 || image.hasTieredTopics()
                 || image.backups().latestBackup().isPresent()
                 || image.backups().running().isPresent();
-        if (!isNeeded) {
-            return BrokerReport.Store.NORMAL;
-        }
+        // A replica that has lost its state cannot tell whether its missing records are tiered, so it reports them
+        // here.
         List<String> corrupt = replicas.all().stream()
                 .map(PartitionReplica::corruptObject)
                 .filter(message -> !message.isEmpty())
                 .toList();
+        if (!isNeeded) {
+            return corrupt.isEmpty()
+                    ? BrokerReport.Store.NORMAL
+                    : new BrokerReport.Store("", corrupt.size(), corrupt.getFirst(), false, "");
+        }
         return new BrokerReport.Store(
                 objects.url().isEmpty()
                         ? "it has none; set object.store.url and restart it"

@@ -60,11 +60,11 @@ public final class ReplicaTiering implements RemoteLog {
     /** Describes the remote records that this replica cannot read, because it has lost its state. Thread-safe. */
     public Optional<String> lostState() {
         return isLost
-                ? Optional.of(
-                        "the replica of " + replica.log()
-                                + " has lost its state and its snapshot file, and with them the tiered records before offset "
-                                + published.lostOffset()
-                                + "; stop the broker, copy that file from another replica and delete state/, or else delete those records")
+                ? Optional.of("the replica of " + replica.log()
+                        + " has lost its state and its snapshot file, and with them the records before offset "
+                        + published.lostOffset()
+                        + "; if they are tiered, stop the broker, copy that file from another replica and delete state/, or else delete those records."
+                        + " If they are not, start it with an empty data directory")
                 : Optional.empty();
     }
 
