@@ -3,6 +3,7 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.producerstate.CapturedState;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.SavedQueues;
@@ -35,16 +36,14 @@ public record PartitionCapture(
      * @throws FailureException if this replica lacks records
      */
     static PartitionCapture of(
-            PartitionLog log,
-            CommittedProducers producers,
-            int term,
-            long logStartOffset,
-            long endOffset,
-            SavedQueues queues)
+            PartitionLog log, CommittedProducers producers, int term, ReadPath reads, SavedQueues queues)
             throws FailureException {
+        long endOffset = reads.highWatermark();
         // The segments, and with them the log start, can be ahead of the applied entries.
-        long startOffset = Math.min(logStartOffset, endOffset);
-        if (log.missingCompactedOffset() > 0 || producers.remote().lostOffset() > startOffset) {
+        long startOffset = Math.min(reads.startOffset(), endOffset);
+        if (reads.startsLate()
+                || log.missingCompactedOffset() > 0
+                || producers.remote().lostOffset() > startOffset) {
             throw Failure.of(
                             ErrorReason.NO_LEADER,
                             "the leader of " + id(log)

@@ -181,6 +181,7 @@ public final class PartitionReplica implements TransactionParticipant {
                         producers,
                         control,
                         reads::startOffset,
+                        reads::startsLate,
                         dependencies.retention(),
                         dependencies.uploads(),
                         dependencies.clock()),
@@ -375,8 +376,7 @@ public final class PartitionReplica implements TransactionParticipant {
         CompletableFuture<PartitionCapture> captured = new CompletableFuture<>();
         Runnable capture = () -> {
             try {
-                captured.complete(PartitionCapture.of(
-                        log, producers, leadership.term(), reads.startOffset(), reads.highWatermark(), queues));
+                captured.complete(PartitionCapture.of(log, producers, leadership.term(), reads, queues));
             } catch (FailureException e) {
                 captured.completeExceptionally(e);
             }

@@ -8,17 +8,19 @@ import dev.balsa.chaos.simulated.ScriptedCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Without the manifest, a lost segment looks to its own broker as if retention had deleted it. */
 class LostSegmentsTest {
     private static final int RECORDS = 5;
+    private static final Duration UNTIL_STATE_IS_SAVED = Duration.ofMinutes(2);
 
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 3).option("segment.bytes", "1MiB").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .withObjectStore()
+            .option("segment.bytes", "1MiB")
+            .startAll();
 
     @BeforeEach
     void write() {
@@ -29,45 +31,73 @@ class LostSegmentsTest {
         cluster.awaitHealthy();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void healthComparesTheReplicas(int leader) throws IOException {
-        // Lets the replicas save their producer state.
-        cluster.advance(Duration.ofMinutes(2));
-        loseOldestSegment();
-        cluster.via(1).transferLeadership("t", 0, leader);
+    @Test
+    void replicaYieldsLeadershipAndHealthComparesItWithTheOthers() throws IOException {
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        cluster.kill(1);
+        loseOldestSegment(2);
+        loseOldestSegment(3);
+        cluster.via(2).produce("t", 0, "without the intact replica");
 
-        followAdvice("broker 3 has lost the files with the oldest records of t-0");
+        cluster.start(1);
+        cluster.eventually(() -> assertEquals(1, cluster.via(1).leader("t", 0)));
+        assertEquals(RECORDS + 1, cluster.via(1).values("t", 0).size());
+        followAdvice(2, "broker 2 has lost the files with the oldest records of t-0");
+        followAdvice(3, "broker 3 has lost the files with the oldest records of t-0");
+        assertCompleteAt(3, RECORDS + 1);
+    }
+
+    @Test
+    void firstUploadDoesNotSpreadTheLoss() throws IOException {
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        cluster.kill(1);
+        loseOldestSegment(2);
+        loseOldestSegment(3);
+        TieredTopic topic = new TieredTopic(cluster, "t");
+        cluster.eventually(() -> topic.alter(Map.of("remote.storage.enable", "true", "local.retention.bytes", "1")));
+        cluster.advance(Duration.ofSeconds(30));
+
+        cluster.start(1);
+        topic.awaitLocalStart(RECORDS - 1);
+        topic.awaitRecords(0, RECORDS);
     }
 
     @Test
     void replicaThatHasNotSavedItsStateReportsTheLossItself() throws IOException {
-        loseOldestSegment();
+        loseOldestSegment(3);
 
-        followAdvice("and with them the records before offset 1");
+        followAdvice(3, "and with them the records before offset 1");
+        assertCompleteAt(3, RECORDS);
     }
 
-    private void loseOldestSegment() throws IOException {
-        cluster.stop(3);
-        ScriptedBroker broker = cluster.broker(3);
+    private void loseOldestSegment(int id) throws IOException {
+        cluster.stop(id);
+        ScriptedBroker broker = cluster.broker(id);
         String oldest = broker.segments("t-0").getFirst();
         for (String name : List.of(oldest, oldest.replace(".log", ".idx"), "manifest")) {
             broker.disk().delete(broker.path("topics/t-0/" + name));
         }
-        cluster.start(3);
+        cluster.start(id);
     }
 
-    private void followAdvice(String cause) {
+    private void followAdvice(int id, String cause) {
         cluster.eventually(() -> {
             String problems = cluster.via(1).health().getProblemsList().toString();
             assertTrue(
                     problems.contains(cause) && problems.contains("start it with an empty data directory"), problems);
         });
 
-        cluster.kill(3);
-        new RecoverySteps(cluster).replace(3);
+        cluster.kill(id);
+        new RecoverySteps(cluster).replace(id);
+        cluster.await(
+                "the replica is back",
+                () -> cluster.via(id).replicas("t").size() == 1
+                        && cluster.via(id).health().getUnderReplicatedCount() == 0);
+    }
+
+    private void assertCompleteAt(int id, int records) {
         cluster.awaitHealthy();
-        cluster.via(1).transferLeadership("t", 0, 3);
-        assertEquals(RECORDS, cluster.via(3).values("t", 0).size());
+        cluster.via(1).transferLeadership("t", 0, id);
+        assertEquals(records, cluster.via(id).values("t", 0).size());
     }
 }

@@ -99,7 +99,8 @@ final class ProblemList {
                 Kind.DISK_CORRUPT,
                 brokerId,
                 "broker " + brokerId + " has lost the files with the oldest records of " + names(partitions)
-                        + ", which other replicas still have; start it with an empty data directory");
+                        + ", which other replicas still have; move these replicas to other brokers or, if all its"
+                        + " partitions have other replicas in sync, start it with an empty data directory");
     }
 
     void addController(PartitionHealth metadataLog) {

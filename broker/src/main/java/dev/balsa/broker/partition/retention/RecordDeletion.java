@@ -35,7 +35,8 @@ public final class RecordDeletion {
             return;
         }
         long startOffset = beforeOffset == HIGH_WATERMARK ? reads.highWatermark() : beforeOffset;
-        if (startOffset <= reads.startOffset()) {
+        // Other replicas may still have the records that this one has lost.
+        if (startOffset <= reads.startOffset() && !reads.startsLate()) {
             Callbacks.run(() -> done.accept(reads.startOffset()));
             return;
         }

@@ -27,6 +27,7 @@ public final class ReplicaTiering implements RemoteLog {
     private volatile RemoteSegments published = RemoteSegments.NONE;
     private volatile long remoteBytes;
     private volatile boolean isLost;
+    private boolean startsLate;
     private volatile @Nullable TieringLeader leader;
     private long nextPollNanos;
     private boolean isSettled;
@@ -107,12 +108,12 @@ public final class ReplicaTiering implements RemoteLog {
     @SuppressWarnings("ReferenceEquality") // Runs for every commit, and the list can be long.
     private boolean publish() {
         RemoteSegments remote = isHalted ? RemoteSegments.NONE : producers.remote();
-        if (!remote.isEmpty() || !published.isEmpty()) {
-            isLost = remote.lostOffset() > 0 && producers.appliedIndex() >= recoveredIndex;
-            // As a leader, a replica that has lost its oldest files would hide all records before them.
-            boolean hasGap = replica.log().startOffset() > remote.endOffset()
-                    && replica.log().deletedOffset() < remote.endOffset();
-            replica.log().setYieldsLeadership(isLost || hasGap);
+        boolean yielded = isLost || startsLate;
+        isLost = remote.lostOffset() > 0 && producers.appliedIndex() >= recoveredIndex;
+        // As a leader, a replica that has lost its oldest files would hide all records before them.
+        startsLate = !isHalted && replica.startsLate().getAsBoolean();
+        if (yielded || isLost || startsLate) {
+            replica.log().setYieldsLeadership(isLost || startsLate);
         }
         if (remote == published) {
             return false;
@@ -131,7 +132,8 @@ public final class ReplicaTiering implements RemoteLog {
         if (nowNanos - nextPollNanos >= 0) {
             nextPollNanos = nowNanos + POLL_INTERVAL_NANOS;
             publish();
-            isSettled = deletion.poll();
+            // No event announces the end of every gap, such as the arrival of a compacted prefix.
+            isSettled = deletion.poll() && !startsLate;
             TieringLeader leading = leader;
             if (leading != null) {
                 leading.advance();

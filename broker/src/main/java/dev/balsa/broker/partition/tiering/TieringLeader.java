@@ -153,9 +153,10 @@ final class TieringLeader {
         }
         long remoteOffset = replica.producers().remote().endOffset();
         long firstOffset = replica.logStartOffset().getAsLong();
-        if (remoteOffset > 0 && firstOffset > remoteOffset && replica.log().deletedOffset() < remoteOffset) {
-            // An upload from here would make every replica forget its remote segments.
-            return "the leader lacks the offsets " + remoteOffset + " to " + (firstOffset - 1)
+        if (replica.startsLate().getAsBoolean()) {
+            // An upload from here would make every replica delete its earlier segments, and forget the remote ones.
+            return "the leader lacks the offsets "
+                    + Math.max(remoteOffset, replica.log().deletedOffset()) + " to " + (firstOffset - 1)
                     + ", and serves no earlier ones; move the leadership, or give up the records before offset "
                     + (firstOffset + 1) + " with `balsa topic delete-records`";
         }
