@@ -21,6 +21,9 @@ public final class AnomalyMonitor implements BooleanSupplier {
     /** Each check rereads the whole history, which suits only runs of a few minutes. */
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A check blocks the injection of faults and competes with the brokers, so a long one earns a longer pause. */
+    private static final int PAUSE_PER_CHECK_TIME = 5;
+
     private final Path history;
     private final Set<Anomaly> wanted;
     private final long startNanos = System.nanoTime();
@@ -43,7 +46,8 @@ public final class AnomalyMonitor implements BooleanSupplier {
         long nowNanos = System.nanoTime();
         if (found.isEmpty() && nowNanos - nextNanos >= 0) {
             checkNow();
-            nextNanos = System.nanoTime() + CHECK_INTERVAL_NANOS;
+            long endNanos = System.nanoTime();
+            nextNanos = endNanos + Math.max(CHECK_INTERVAL_NANOS, PAUSE_PER_CHECK_TIME * (endNanos - nowNanos));
         }
         return !found.isEmpty();
     }

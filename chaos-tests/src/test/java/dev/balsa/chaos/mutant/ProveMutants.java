@@ -182,7 +182,7 @@ public final class ProveMutants {
         List<Double> seconds = new ArrayList<>();
         Map<Anomaly, Integer> found = new EnumMap<>(Anomaly.class);
         for (int seed = 1; seed <= runs; seed++) {
-            ShortRun.Outcome outcome = shortRun.run(name, plans.apply(seed), patch, wanted);
+            ShortRun.Outcome outcome = shortRun.run(name, plans.apply(seed), patch, wanted, expectsAnomaly);
             boolean isDetected = !outcome.wanted().isEmpty();
             boolean isExpected = expectsAnomaly ? isDetected : !isDetected && !outcome.isVoid();
             expectedRuns += isExpected ? 1 : 0;

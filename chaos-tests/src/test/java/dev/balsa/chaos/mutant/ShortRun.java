@@ -52,9 +52,11 @@ final class ShortRun {
 
     /**
      * @param patch directory prepended to the brokers' class path
-     * @param wanted the anomalies that stop the run
+     * @param wanted the anomalies to look for
+     * @param stopsEarly whether the run ends at the first of them, for which it is checked while it runs
      */
-    Outcome run(String name, Plan plan, @Nullable Path patch, Set<Anomaly> wanted) throws Exception {
+    Outcome run(String name, Plan plan, @Nullable Path patch, Set<Anomaly> wanted, boolean stopsEarly)
+            throws Exception {
         Files.createDirectories(home);
         Path history = home.resolve(name + "-" + plan.seed() + ".jsonl");
         Files.deleteIfExists(history);
@@ -71,15 +73,17 @@ final class ShortRun {
                 new HistoryHeader.MinimumActivity(1_000, plan.faults().size()));
         long startNanos = System.nanoTime();
         AnomalyMonitor watch = new AnomalyMonitor(history, wanted);
-        new ChaosRun(options, watch, line -> {}).run(history);
-        watch.checkNow();
+        new ChaosRun(options, stopsEarly ? watch : () -> false, line -> {}).run(history);
         double seconds = watch.found().isEmpty() ? seconds(startNanos) : watch.seconds();
         CheckResult checkResult = HistoryChecker.check(HistoryFile.open(history));
+        Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         Set<Anomaly> others = EnumSet.noneOf(Anomaly.class);
-        checkResult.found().forEach(verdict -> others.add(verdict.anomaly()));
-        others.removeAll(watch.found());
+        found.addAll(watch.found());
+        checkResult
+                .found()
+                .forEach(verdict -> (wanted.contains(verdict.anomaly()) ? found : others).add(verdict.anomaly()));
         return new Outcome(
-                watch.found(),
+                found,
                 others,
                 seconds,
                 !checkResult.voidReasons().isEmpty(),
