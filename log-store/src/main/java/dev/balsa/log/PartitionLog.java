@@ -85,6 +85,11 @@ public interface PartitionLog extends GroupLog {
     /** The snapshot metadata at the local log start, as sent in InstallSnapshot. */
     SnapshotMetadata snapshotMetadata();
 
+    @Override
+    default boolean isDeleted(long index) {
+        return index <= snapshotMetadata().id().index();
+    }
+
     /** The log start offset that the stored control entries have set, regardless of local files. */
     long deletedOffset();
 

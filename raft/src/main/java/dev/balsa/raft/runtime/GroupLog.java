@@ -46,6 +46,12 @@ public interface GroupLog {
      */
     List<Entry> read(long fromIndex, int maxBytes) throws IOException;
 
+    /**
+     * Whether this entry has been deleted from the front of the log. That is so before
+     * {@link WriterListener#onLogStartAdvanced} reports it. Thread-safe.
+     */
+    boolean isDeleted(long index);
+
     /** Whether a read for a lagging peer that can wait for the next tick should do so, in favor of writes. */
     default boolean shouldCatchUpYield() {
         return false;

@@ -302,7 +302,7 @@ final class HostedGroup implements RaftGroup {
     }
 
     boolean isBeforeLogStart(long index) {
-        return index <= core.base().id().index();
+        return index <= core.base().id().index() || log().isDeleted(index);
     }
 
     /** Cheaper than {@link #status}. */

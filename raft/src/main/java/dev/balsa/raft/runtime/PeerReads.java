@@ -138,7 +138,7 @@ final class PeerReads {
             consecutiveFailures = 0;
             complete(read, entries);
         } else if (group.isBeforeLogStart(read.fromIndex())) {
-            // The entries were deleted during the read. The core will send a snapshot instead.
+            // The entries have been deleted. Once the core knows that, it will send a snapshot instead.
             deferred.add(read);
         } else if (group.log().diskState().isCorrupt()) {
             // Halting would outlast the repair of the corrupt range.

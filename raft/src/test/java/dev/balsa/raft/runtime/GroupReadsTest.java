@@ -124,6 +124,22 @@ class GroupReadsTest {
     }
 
     @Test
+    void deletionThatIsNotReportedYetDoesNotHaltTheLeader() {
+        TestCluster cluster = cluster(3);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        produce(cluster, leader);
+        MemoryLogStore.Log log = leader.store.log(GROUP);
+        log.removeUpTo(ENTRIES / 2, new byte[0]);
+        long readsBefore = log.reads();
+
+        cluster.boot(lagging);
+        cluster.runUntil("repeated reads", 5_000, () -> log.reads() > readsBefore + 5);
+        assertNull(leader.listener(GROUP).haltReason);
+    }
+
+    @Test
     void readFailuresDuringRepairDoNotHaltTheLeader() {
         TestCluster cluster = cluster(3);
         TestCluster.Broker leader = cluster.awaitLeader(GROUP);

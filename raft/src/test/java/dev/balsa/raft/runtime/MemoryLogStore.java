@@ -130,6 +130,11 @@ final class MemoryLogStore implements LogStore, LogJournal {
             return termLookups;
         }
 
+        @Override
+        public synchronized boolean isDeleted(long index) {
+            return index <= base.id().index();
+        }
+
         synchronized void failReads(int count) {
             failingReads = count;
         }
@@ -155,7 +160,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
         }
 
         /** Removes entries from the front, up to this one, which must be stored. */
-        private synchronized SnapshotMetadata removeUpTo(long index, byte[] context) {
+        synchronized SnapshotMetadata removeUpTo(long index, byte[] context) {
             RecoveredLog now = recovered();
             RecoveredLog.ConfigurationAt active =
                     new RecoveredLog.ConfigurationAt(base.configurationIndex(), base.configuration());
