@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
+import dev.balsa.proto.v1.BackupJob;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Without the manifest, a lost segment looks to its own broker as if retention had deleted it. */
 class LostSegmentsTest {
     private static final int RECORDS = 5;
+    private static final int RECORD_BYTES = 600_000;
     private static final Duration UNTIL_STATE_IS_SAVED = Duration.ofMinutes(2);
 
     private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
@@ -26,17 +28,14 @@ class LostSegmentsTest {
     void write() {
         cluster.via(1).createTopic("t", 1, 3);
         for (int i = 0; i < RECORDS; i++) {
-            cluster.via(1).produce("t", 0, "x".repeat(600_000));
+            cluster.via(1).produce("t", 0, "x".repeat(RECORD_BYTES));
         }
         cluster.awaitHealthy();
     }
 
     @Test
     void replicaYieldsLeadershipAndHealthComparesItWithTheOthers() throws IOException {
-        cluster.advance(UNTIL_STATE_IS_SAVED);
-        cluster.kill(1);
-        loseOldestSegment(2);
-        loseOldestSegment(3);
+        runWithoutTheIntactReplica();
         cluster.via(2).produce("t", 0, "without the intact replica");
 
         cluster.start(1);
@@ -49,10 +48,7 @@ class LostSegmentsTest {
 
     @Test
     void firstUploadDoesNotSpreadTheLoss() throws IOException {
-        cluster.advance(UNTIL_STATE_IS_SAVED);
-        cluster.kill(1);
-        loseOldestSegment(2);
-        loseOldestSegment(3);
+        runWithoutTheIntactReplica();
         TieredTopic topic = new TieredTopic(cluster, "t");
         cluster.eventually(() -> topic.alter(Map.of("remote.storage.enable", "true", "local.retention.bytes", "1")));
         cluster.advance(Duration.ofSeconds(30));
@@ -63,11 +59,43 @@ class LostSegmentsTest {
     }
 
     @Test
+    void backupWaitsForALeaderThatHasAllRecords() throws IOException {
+        runWithoutTheIntactReplica();
+        BackupCalls backups = new BackupCalls(cluster);
+        BackupJob job = backups.create("");
+        cluster.advance(Duration.ofSeconds(10));
+
+        cluster.start(1);
+        long sizeBytes = backups.finish(job).getSizeBytes();
+        assertTrue(sizeBytes > (long) RECORDS * RECORD_BYTES, "The backup has " + sizeBytes + " bytes");
+    }
+
+    @Test
+    void deletionOfTheLostRecordsReachesTheIntactReplica() throws IOException {
+        runWithoutTheIntactReplica();
+        TieredTopic topic = new TieredTopic(cluster, "t");
+        topic.deleteBefore(1);
+
+        cluster.start(1);
+        cluster.awaitHealthy();
+        topic.moveLeaderTo(1);
+        topic.awaitRecords(1, RECORDS);
+    }
+
+    @Test
     void replicaThatHasNotSavedItsStateReportsTheLossItself() throws IOException {
         loseOldestSegment(3);
 
         followAdvice(3, "and with them the records before offset 1");
         assertCompleteAt(3, RECORDS);
+    }
+
+    /** Leaves brokers 2 and 3 running without the first record, which only broker 1 still has. */
+    private void runWithoutTheIntactReplica() throws IOException {
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        cluster.kill(1);
+        loseOldestSegment(2);
+        loseOldestSegment(3);
     }
 
     private void loseOldestSegment(int id) throws IOException {
