@@ -6,6 +6,7 @@ import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.time.MajorityClock;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,15 +165,37 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         savedTime.refresh(clock.now());
     }
 
-    /** A node that a forced recovery has excluded counts again when its replacement responds. */
+    /** A node that a forced recovery has excluded counts again when its replacement responds or has joined. */
     private Set<Integer> nodeIds(Prober prober) {
         Set<Integer> ids = new TreeSet<>(addresses.current().keySet());
-        ids.removeAll(lineages.fenced().values());
+        ids.removeIf(this::isExcluded);
         prober.reached().keySet().stream()
                 .filter(image().brokers()::containsKey)
                 .forEach(ids::add);
         ids.add(storage.self().brokerId());
         return ids;
+    }
+
+    private boolean isExcluded(int nodeId) {
+        Map<String, Integer> fenced = lineages.fenced();
+        if (!fenced.containsValue(nodeId)) {
+            return false;
+        }
+        Stream<UUID> registered =
+                Stream.ofNullable(image().brokers().get(nodeId)).map(BrokerRegistration::incarnation);
+        Stream<UUID> voting = recoveredVoters()
+                .flatMap(List::stream)
+                .filter(voter -> voter.brokerId() == nodeId)
+                .map(ReplicaId::incarnation);
+        return Stream.concat(registered, voting).map(UUID::toString).allMatch(fenced::containsKey);
+    }
+
+    /** Until the broker is ready, the stored image may be older than the logs. Empty afterwards. */
+    private Stream<List<ReplicaId>> recoveredVoters() {
+        Broker running = broker;
+        return running != null && running.isReady()
+                ? Stream.empty()
+                : storage.logs().directories().stream().flatMap(store -> store.recoveredVoters().stream());
     }
 
     RollbackDetector detector() {
@@ -197,11 +221,8 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     @Override
     public Collection<List<ReplicaId>> voterSets() {
         Set<List<ReplicaId>> sets = new LinkedHashSet<>();
+        recoveredVoters().forEach(sets::add);
         Broker running = broker;
-        if (running == null || !running.isReady()) {
-            // The stored image may be older than the logs.
-            storage.logs().directories().forEach(store -> sets.addAll(store.recoveredVoters()));
-        }
         if (running != null) {
             MetadataImage image = running.image();
             sets.add(running.controllerVoters());

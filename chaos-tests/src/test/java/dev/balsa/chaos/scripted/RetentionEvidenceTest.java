@@ -53,6 +53,29 @@ class RetentionEvidenceTest {
     }
 
     @Test
+    void survivorOfARecoveryDoesNotTrustItsOwnClockOnceThePeersAreReplaced() {
+        start(3);
+        create("kept", 1, Map.of("retention.ms", "300000", "segment.bytes", "1MiB"));
+        cluster.await("a segment is closed", () -> {
+            cluster.via(1).produce("kept", 0, "x".repeat(600_000));
+            return cluster.broker(1).segments("kept-0").size() > 2;
+        });
+        cluster.kill(2, 3);
+        cluster.via(1).recover(2, 3);
+        new RecoverySteps(cluster).replace(2, 3);
+        cluster.awaitHealthy();
+
+        cluster.kill(1, 2, 3);
+        // A single node would take this error for downtime.
+        cluster.broker(1).setClockError(Duration.ofMinutes(9));
+        cluster.broker(1).launch();
+        cluster.advance(Duration.ofSeconds(30));
+        cluster.start(2);
+        cluster.advance(Duration.ofSeconds(15));
+        assertEquals(0, cluster.via(1).startOffset("kept", 0));
+    }
+
+    @Test
     void singleBrokerRecoversFromAClockThatWasAheadAtBoot() {
         start(1);
         create("kept", 1, Map.of("message.timestamp.type", "LogAppendTime"));
