@@ -95,7 +95,7 @@ class QueueDurabilityTest {
         BackupJob job =
                 backups.await(backups.create(""), stuck -> stuck.getError().contains(LOSS));
         call(QueueServiceGrpc.getDeleteQueueMethod(), QUEUE);
-        cluster.await("the queue's state is deleted", () -> !hasQueueState(topic));
+        cluster.await("the queue's state is deleted", () -> !hasQueueState(topic, 1));
         assertEquals(List.of("0#1"), names(receive(1)));
         cluster.await("no loss is reported", () -> !reportsLoss());
         backups.complete(job);
@@ -125,6 +125,46 @@ class QueueDurabilityTest {
         cluster.kill(2, 3);
         cluster.via(1).recover(2, 3);
         assertContinues();
+    }
+
+    @Test
+    void isNotRestartedByALeaderThatHasMissedItsDeletion() {
+        consumePartly(PLAIN, 3);
+        int controller = cluster.via(1).health().getControllerId();
+        int stale = controller % 3 + 1;
+        int informed = stale % 3 + 1;
+        topic.moveLeaderTo(informed);
+        cluster.cut(stale, controller);
+        cluster.cut(controller, stale);
+        var _ = new TextCalls(cluster, informed).call(QueueServiceGrpc.getDeleteQueueMethod(), QUEUE);
+        cluster.await("the queue's state is deleted", () -> !hasQueueState(topic, informed));
+        cluster.via(informed).transferLeadership("jobs", 0, stale);
+
+        assertEquals(
+                Set.of("NO_LEADER"),
+                new TextCalls(cluster, stale).errors(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 5000"));
+        assertEquals(stale, cluster.via(informed).leader("jobs", 0));
+        assertFalse(hasQueueState(topic, stale));
+
+        cluster.heal();
+        assertEquals(List.of("0#1"), names(receive(1)));
+    }
+
+    @Test
+    void startsAndFailsOverWithoutTheControllerOnceItsLeaderKnowsOfIt() {
+        cluster = new ScriptedCluster(4, 1).startAll();
+        cluster.via(1).createTopic("jobs", 1, 3);
+        cluster.via(1).reassign("jobs", 0, List.of(2, 3, 4));
+        topic = new TieredTopic(cluster, "jobs");
+        produce(2, 1);
+        call(QueueServiceGrpc.getCreateQueueMethod(), QUEUE + "start: QUEUE_START_EARLIEST");
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.kill(1);
+
+        assertEquals("", acknowledge(receive(1).getFirst(), "ACCEPT"));
+        int leader = topic.leader();
+        cluster.stop(leader);
+        assertEquals(List.of("1#1"), names(receive(1)));
     }
 
     @Test
@@ -163,7 +203,7 @@ class QueueDurabilityTest {
         List<Delivery> later = receive(2);
 
         original.complete(original.restore(backup, "topic: 'jobs' new_name: 'copy'"));
-        cluster.await("the copy has no queue state", () -> !hasQueueState(new TieredTopic(cluster, "copy")));
+        cluster.await("the copy has no queue state", () -> !hasQueueState(new TieredTopic(cluster, "copy"), 1));
 
         cluster = cluster.otherCluster(1).startAll();
         BackupCalls restored = new BackupCalls(cluster);
@@ -301,9 +341,9 @@ class QueueDurabilityTest {
                 .getCounts();
     }
 
-    private boolean hasQueueState(TieredTopic of) {
+    private boolean hasQueueState(TieredTopic of, int id) {
         Future<Boolean> response =
-                of.replica(1).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
+                of.replica(id).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
         cluster.await("the replica responds", response::isDone);
         return response.resultNow();
     }

@@ -291,7 +291,7 @@ final class LedQueue {
     }
 
     /** Fails the calls that no round has taken. */
-    private void failCalls(Failure failure) {
+    void failCalls(Failure failure) {
         while (!calls.isEmpty()) {
             calls.remove().done().completeExceptionally(failure.toException());
         }

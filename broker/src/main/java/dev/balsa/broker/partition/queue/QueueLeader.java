@@ -46,6 +46,10 @@ final class QueueLeader {
     private long confirmNanos = QueueClock.NEVER;
     private boolean isScheduled;
     private boolean isConfirming;
+
+    /** Whether the metadata is known to include every deletion of a queue that an earlier leader has applied. */
+    private boolean knowsEarlierDeletions;
+
     private boolean isClosed;
 
     QueueLeader(QueueHost host) {
@@ -100,18 +104,36 @@ final class QueueLeader {
         List<Long> unknown = host.committed().get().ids().stream()
                 .filter(id -> host.policy(id) == null)
                 .toList();
-        if (unknown.isEmpty() || isConfirming) {
+        boolean isNeeded =
+                !unknown.isEmpty() || host.policies().stream().anyMatch(policy -> mayBeDeleted(policy.queueId()));
+        if (!isNeeded || isConfirming) {
             return;
         }
         isConfirming = true;
         host.confirmMetadata(isCurrent -> {
             isConfirming = false;
             confirmNanos = clock.inMs(SLOW_RETRY_MS);
+            List<Long> waiting =
+                    queues.keySet().stream().filter(this::mayBeDeleted).toList();
             if (isCurrent) {
+                knowsEarlierDeletions = true;
                 deleted.addAll(unknown);
                 unknown.forEach(this::wake);
+                waiting.forEach(this::wake);
+            } else {
+                Failure failure = Failure.of(
+                                ErrorReason.NO_LEADER,
+                                "the leader of " + host.partition()
+                                        + " cannot start a queue without the active controller; see `balsa cluster health`")
+                        .withRetryAfterMs(SLOW_RETRY_MS);
+                waiting.forEach(id -> queues.get(id).failCalls(failure));
             }
         });
+    }
+
+    /** A queue without state is unused or deleted. Starting a deleted one would deliver its accepted records again. */
+    private boolean mayBeDeleted(long queueId) {
+        return !knowsEarlierDeletions && host.committed().get().find(queueId) == null;
     }
 
     /** The log's start, end or last stable offset may have moved. */
@@ -161,7 +183,11 @@ final class QueueLeader {
         boolean isConfirmed = deleted.remove(queueId);
         QueuePolicy policy = host.policy(queueId);
         if (policy != null) {
-            open(policy).decide(next, policy);
+            if (!mayBeDeleted(queueId)) {
+                open(policy).decide(next, policy);
+            } else if (!isConfirming && confirmNanos == QueueClock.NEVER) {
+                confirmDeletions();
+            }
             return;
         }
         LedQueue queue = queues.remove(queueId);
