@@ -131,6 +131,9 @@ public interface PartitionLog extends GroupLog {
     /** Pins the records from this offset on. */
     LogPin pin(long offset);
 
+    /** Whether this replica has been deleted, after which nothing more is written to its segments. */
+    boolean isDropped();
+
     /** Returns what {@link #recovered} will return. Only before the group starts. */
     RecoveredLog peekRecovered();
 

@@ -82,6 +82,11 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
+    public boolean isDropped() {
+        return false;
+    }
+
+    @Override
     public RecoveredLog peekRecovered() {
         throw new UnsupportedOperationException();
     }

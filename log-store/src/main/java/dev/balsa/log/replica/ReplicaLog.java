@@ -267,6 +267,7 @@ public final class ReplicaLog implements PartitionLog {
         return servesReaders;
     }
 
+    @Override
     public boolean isDropped() {
         return dropped;
     }

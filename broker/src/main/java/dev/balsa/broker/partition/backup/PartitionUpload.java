@@ -152,6 +152,9 @@ final class PartitionUpload {
         long firstOffset = capture.endOffset();
         if (capture.segmentsOffset() < capture.endOffset()) {
             if (capture.log().storedIndex() < capture.last().index()) {
+                if (capture.log().isDropped()) {
+                    throw new IOException("its replica has been deleted");
+                }
                 if (waits >= MAX_WAITS_FOR_SEGMENTS) {
                     throw new IOException("its last entries are not being written to segments");
                 }

@@ -211,6 +211,20 @@ class PartitionBackupTest {
     }
 
     @Test
+    void uploadDoesNotWaitForTheSegmentsOfADeletedTopic() {
+        cluster.writesSegments = false;
+        fill(SOURCE, 1);
+        Cut cut = capture(SOURCE);
+        CompletableFuture<PartitionBackupSummary> upload = cut.upload();
+        cluster.runFor(100);
+        assertFalse(upload.isDone());
+
+        cluster.commit(new MetadataRecord.TopicDeleted(cluster.topic(SOURCE).id()));
+        cluster.runFor(1_000);
+        assertInstanceOf(CaptureLostException.class, upload.exceptionNow());
+    }
+
+    @Test
     void tieredSegmentsAreReferencedAndTieringContinues() throws IOException {
         RetentionPolicy tiered = Copy.of(KEEP)
                 .with(RetentionPolicy::tiering, new TieringPolicy(TieringPolicy.Mode.UPLOAD, -1, 1))

@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -102,6 +103,7 @@ final class SteppedCluster implements ObjectStorage {
     final NavigableMap<Integer, Node> nodes = new TreeMap<>();
     final Map<String, RetentionPolicy> policies = new HashMap<>();
     MetadataImage image = MetadataImage.EMPTY;
+    boolean writesSegments = true;
 
     /** One broker process. */
     final class Node implements PeerTransport {
@@ -220,7 +222,9 @@ final class SteppedCluster implements ObjectStorage {
             host.iterate(clock.nanos());
             JournaledLogStore directory = (JournaledLogStore) logs.directories().getFirst();
             directory.stepJournal();
-            directory.stepBackground();
+            if (writesSegments) {
+                directory.stepBackground();
+            }
         }
 
         PartitionLog log(String topic) {
