@@ -47,6 +47,16 @@ final class LeadershipTransfers {
                                     .toList()));
             return;
         }
+        // The target would ignore TimeoutNow, and each attempt would cost an election.
+        if (group.peers().stream().anyMatch(peer -> peer.replica().equals(target) && !peer.mayLead())) {
+            failed.accept(Failure.of(
+                            ErrorReason.QUORUM_LOST,
+                            "broker " + toBroker.getAsInt() + " cannot lead " + partition
+                                    + " while its disk is full or slow, or its replica is incomplete; see"
+                                    + " `balsa cluster health`")
+                    .withRetryAfterMs(RETRY_MS));
+            return;
+        }
         group.transfer(target, CampaignReason.OPERATOR, new TransferCallback() {
             @Override
             public void onTransferred(int term) {

@@ -41,13 +41,19 @@ public record PartitionCapture(
         long endOffset = reads.highWatermark();
         // The segments, and with them the log start, can be ahead of the applied entries.
         long startOffset = Math.min(reads.startOffset(), endOffset);
-        if (reads.startsLate()
-                || log.missingCompactedOffset() > 0
-                || producers.remote().lostOffset() > startOffset) {
+        if (log.missingCompactedOffset() > 0 || producers.remote().lostOffset() > startOffset) {
             throw Failure.of(
                             ErrorReason.NO_LEADER,
                             "the leader of " + id(log)
                                     + " has lost its oldest records; repair it or move the leadership, see `balsa cluster health`")
+                    .toException();
+        }
+        if (reads.startsLate()) {
+            throw Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "the leader of " + id(log) + " has lost its oldest records; start the partition's other"
+                                    + " brokers or, if no replica has those records, give them up with"
+                                    + " `balsa topic delete-records --before " + startOffset + "`")
                     .toException();
         }
         producers.onCompacted(log.compacted().endOffset());

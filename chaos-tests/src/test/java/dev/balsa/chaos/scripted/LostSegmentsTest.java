@@ -1,11 +1,14 @@
 package dev.balsa.chaos.scripted;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -68,6 +71,35 @@ class LostSegmentsTest {
         cluster.start(1);
         long sizeBytes = backups.finish(job).getSizeBytes();
         assertTrue(sizeBytes > (long) RECORDS * RECORD_BYTES, "The backup has " + sizeBytes + " bytes");
+    }
+
+    @Test
+    void backupNamesTheRemedyIfNoReplicaHasTheRecords() throws IOException {
+        runWithoutTheIntactReplica();
+        BackupCalls backups = new BackupCalls(cluster);
+        BackupJob job =
+                backups.await(backups.create(""), stuck -> stuck.getError().contains("delete-records --before 1`"));
+
+        new TieredTopic(cluster, "t").deleteBefore(1);
+        backups.complete(job);
+    }
+
+    @Test
+    void transferToTheIncompleteReplicaFailsWithoutAnElection() throws IOException {
+        cluster.via(1).transferLeadership("t", 0, 1);
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        loseOldestSegment(3);
+        cluster.advance(Duration.ofSeconds(3));
+        int term = new TieredTopic(cluster, "t").replica(1).view().term();
+
+        TextCalls calls = TextCalls.of(cluster);
+        StatusRuntimeException failure = assertThrows(
+                StatusRuntimeException.class,
+                () -> calls.send(
+                        PartitionServiceGrpc.getTransferLeadershipMethod(), "target {topic: 't'} to_broker: 3"));
+        assertTrue(failure.getMessage().contains("broker 3 cannot lead"), failure::getMessage);
+        cluster.advance(Duration.ofSeconds(3));
+        assertEquals(term, new TieredTopic(cluster, "t").replica(1).view().term());
     }
 
     @Test

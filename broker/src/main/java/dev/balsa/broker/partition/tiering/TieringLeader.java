@@ -157,8 +157,8 @@ final class TieringLeader {
             // An upload from here would make every replica delete its earlier segments, and forget the remote ones.
             return "the leader lacks the offsets "
                     + Math.max(remoteOffset, replica.log().deletedOffset()) + " to " + (firstOffset - 1)
-                    + ", and serves no earlier ones; move the leadership, or give up the records before offset "
-                    + (firstOffset + 1) + " with `balsa topic delete-records`";
+                    + ", and serves no earlier ones; start the partition's other brokers or, if no replica has those"
+                    + " records, give them up with `balsa topic delete-records --before " + firstOffset + "`";
         }
         return plan.lagBytes() > 0 && replica.uploads().isExhausted()
                 ? "uploads have stopped, because the leader "
