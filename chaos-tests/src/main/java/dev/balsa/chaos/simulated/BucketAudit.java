@@ -24,19 +24,23 @@ final class BucketAudit extends ScriptedClient {
     private final Bucket bucket;
     private final List<SimulatedMachine> machines;
     private final Set<UUID> rolledBackTopics;
+    private final boolean isExpiryPaused;
     private String surplus = "";
     private boolean isDone;
 
+    /** @param isExpiryPaused whether a clock jump delays {@code local.retention.ms} beyond the audit */
     BucketAudit(
             ClientProcess process,
             WorkloadContext context,
             Bucket bucket,
             List<SimulatedMachine> machines,
-            Set<UUID> rolledBackTopics) {
+            Set<UUID> rolledBackTopics,
+            boolean isExpiryPaused) {
         super(process, context);
         this.bucket = bucket;
         this.machines = machines;
         this.rolledBackTopics = rolledBackTopics;
+        this.isExpiryPaused = isExpiryPaused;
         pause(1, this::audit);
     }
 
@@ -72,7 +76,7 @@ final class BucketAudit extends ScriptedClient {
                         .getTargetBuilder()
                         .setTopic(topic.name())
                         .setPartition(partition);
-                if (deletesLocally(topic.configs())) {
+                if (!isExpiryPaused && deletesLocally(topic.configs())) {
                     problems.addAll(closedSegments(topic.name() + "-" + partition));
                 }
             }

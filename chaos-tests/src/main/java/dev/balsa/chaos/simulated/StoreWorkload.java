@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -70,9 +71,12 @@ final class StoreWorkload implements Workload {
     @Override
     public void check() {
         Clients clients = new Clients(cluster.context());
+        boolean isPaused = cluster.world()
+                .coverage()
+                .allows(Allowance.EXPIRY_PAUSED, !cluster.clocks().canAwaitExpiry());
         BucketAudit audit = clients.start(
-                        process ->
-                                new BucketAudit(process, cluster.main(), bucket, cluster.machines(), rolledBackTopics),
+                        process -> new BucketAudit(
+                                process, cluster.main(), bucket, cluster.machines(), rolledBackTopics, isPaused),
                         1,
                         1)
                 .get();
