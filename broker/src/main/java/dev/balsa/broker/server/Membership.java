@@ -22,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -182,7 +183,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
             return false;
         }
         Stream<UUID> registered =
-                Stream.ofNullable(image().brokers().get(nodeId)).map(BrokerRegistration::incarnation);
+                Optional.ofNullable(image().brokers().get(nodeId)).map(BrokerRegistration::incarnation).stream();
         Stream<UUID> voting = recoveredVoters()
                 .flatMap(List::stream)
                 .filter(voter -> voter.brokerId() == nodeId)

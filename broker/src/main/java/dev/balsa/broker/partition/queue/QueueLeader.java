@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -126,7 +127,7 @@ final class QueueLeader {
                                 "the leader of " + host.partition()
                                         + " cannot start a queue without the active controller; see `balsa cluster health`")
                         .withRetryAfterMs(SLOW_RETRY_MS);
-                waiting.forEach(id -> queues.get(id).failCalls(failure));
+                waiting.forEach(id -> Objects.requireNonNull(queues.get(id)).failCalls(failure));
             }
         });
     }
