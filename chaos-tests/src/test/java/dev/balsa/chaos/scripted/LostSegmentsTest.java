@@ -85,6 +85,21 @@ class LostSegmentsTest {
     }
 
     @Test
+    void healthReportsALossOnAllReplicasUntilTheRecordsAreGivenUp() throws IOException {
+        runWithoutTheIntactReplica();
+        cluster.start(1);
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        loseOldestSegment(1);
+        cluster.eventually(() -> {
+            String problems = cluster.via(1).health().getProblemsList().toString();
+            assertTrue(problems.contains("no replica in sync has the files"), problems);
+        });
+
+        new TieredTopic(cluster, "t").deleteBefore(1);
+        cluster.awaitHealthy();
+    }
+
+    @Test
     void transferToTheIncompleteReplicaFailsWithoutAnElection() throws IOException {
         cluster.via(1).transferLeadership("t", 0, 1);
         cluster.advance(UNTIL_STATE_IS_SAVED);

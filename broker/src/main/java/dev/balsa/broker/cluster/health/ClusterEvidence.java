@@ -147,7 +147,7 @@ record ClusterEvidence(
                 .filter(partition -> !image.backups().isRestoring(partition.id().topic()))
                 .toList();
         problems.addUnavailable(inService);
-        lostRecords().forEach(problems::addLostRecords);
+        addLostRecords(problems);
         problems.addReplicas(
                 Stream.concat(Stream.of(controller), inService.stream()).toList());
         var store = new ObjectStoreFindings(image.backups(), reports, controller.leaderId(), inService);
@@ -168,18 +168,26 @@ record ClusterEvidence(
                         .toList());
     }
 
-    /** Returns, by broker id, the partitions whose oldest records that broker has lost. */
-    private SortedMap<Integer, List<PartitionId>> lostRecords() {
-        SortedMap<Integer, List<PartitionId>> lost = new TreeMap<>();
+    /** Reports the partitions whose oldest records some or all replicas have lost. */
+    private void addLostRecords(ProblemList problems) {
+        SortedMap<Integer, List<PartitionId>> byBroker = new TreeMap<>();
+        List<PartitionId> everywhere = new ArrayList<>();
         image.topics()
                 .forEach((name, topic) -> topic.partitions().forEach(partition -> {
-                    for (int id : group(partition.group(), image.targetReplicas(partition))
-                            .brokersWithLostRecords()) {
-                        lost.computeIfAbsent(id, _ -> new ArrayList<>())
-                                .add(new PartitionId(name, partition.partition()));
+                    PartitionEvidence evidence = group(partition.group(), image.targetReplicas(partition));
+                    var id = new PartitionId(name, partition.partition());
+                    for (int brokerId : evidence.brokersWithLostRecords()) {
+                        byBroker.computeIfAbsent(brokerId, _ -> new ArrayList<>())
+                                .add(id);
+                    }
+                    if (evidence.hasNoCompleteReplica()) {
+                        everywhere.add(id);
                     }
                 }));
-        return lost;
+        byBroker.forEach(problems::addLostRecords);
+        if (!everywhere.isEmpty()) {
+            problems.addLostEverywhere(everywhere);
+        }
     }
 
     private Stream<ClusterHealth.Problem> differingDefaults() {

@@ -89,17 +89,27 @@ final class PartitionEvidence {
      * deletes records, so nothing else explains why it starts later than another one.
      */
     List<Integer> brokersWithLostRecords() {
-        List<Integer> inSync = progress.values().stream()
-                .filter(seen -> state(seen) == State.IN_SYNC)
-                .map(seen -> seen.replica().brokerId())
-                .filter(id -> hosted(id).term() == newest.term() && hosted(id).logStartOffset() != UNKNOWN)
-                .toList();
+        List<Integer> inSync = brokersInSync();
         long earliestOffset = inSync.stream()
                 .mapToLong(id -> hosted(id).logStartOffset())
                 .min()
                 .orElse(0);
         return inSync.stream()
                 .filter(id -> hosted(id).startsLate() && hosted(id).logStartOffset() > earliestOffset)
+                .toList();
+    }
+
+    /** Whether all replicas that are in sync have lost their oldest records, so that none can repair the others. */
+    boolean hasNoCompleteReplica() {
+        List<Integer> inSync = brokersInSync();
+        return !inSync.isEmpty() && inSync.stream().allMatch(id -> hosted(id).startsLate());
+    }
+
+    private List<Integer> brokersInSync() {
+        return progress.values().stream()
+                .filter(seen -> state(seen) == State.IN_SYNC)
+                .map(seen -> seen.replica().brokerId())
+                .filter(id -> hosted(id).term() == newest.term() && hosted(id).logStartOffset() != UNKNOWN)
                 .toList();
     }
 

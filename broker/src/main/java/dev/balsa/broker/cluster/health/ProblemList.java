@@ -103,6 +103,15 @@ final class ProblemList {
                         + " partitions have other replicas in sync, start it with an empty data directory");
     }
 
+    void addLostEverywhere(List<PartitionId> partitions) {
+        add(
+                Kind.DISK_CORRUPT,
+                BrokerReport.UNKNOWN,
+                "no replica in sync has the files with the oldest records of " + names(partitions)
+                        + "; start their other brokers or, if no replica has those records, give them up with"
+                        + " `balsa topic delete-records` before the log start offset");
+    }
+
     void addController(PartitionHealth metadataLog) {
         if (!metadataLog.hasLeader()) {
             add(
