@@ -19,7 +19,14 @@ public interface LogDirectory {
      * @param availableBytes what can be written before the directory becomes read-only; {@link Long#MAX_VALUE} if
      *     unknown
      */
-    record Space(long usedBytes, long availableBytes) {}
+    record Space(long usedBytes, long availableBytes) {
+        private static final long MAX_SPARED_BYTES = 10L << 30;
+
+        /** What a restore may take: it leaves 5 % of the space, and at most 10 GiB, to the writes of clients. */
+        public long restorableBytes() {
+            return Math.max(0, availableBytes - Math.min(MAX_SPARED_BYTES, usedBytes / 20 + availableBytes / 20));
+        }
+    }
 
     Path directory();
 

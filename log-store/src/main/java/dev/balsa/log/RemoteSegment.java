@@ -9,18 +9,30 @@ import java.nio.ByteBuffer;
  * @param logChecksum CRC32C of the {@code .log} file, whose size is that of the extent
  * @param indexChecksum CRC32C of the {@code .idx} file
  * @param maxTimestampMs largest record timestamp, or -1
+ * @param uploadId part of the keys, so that an upload never writes an object that is being deleted; 0 for none
  */
 public record RemoteSegment(
-        SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
+        SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs, long uploadId) {
     private static final int FIXED_BYTES = 60;
 
-    public static boolean isEncodedSize(int sizeBytes) {
-        return sizeBytes == FIXED_BYTES || sizeBytes == FIXED_BYTES + Long.BYTES;
+    public RemoteSegment(SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
+        this(extent, logChecksum, indexBytes, indexChecksum, maxTimestampMs, 0);
     }
 
-    /** Encodes the components in their order, big-endian. The size of the SHARE entries comes last, unless it is 0. */
+    public RemoteSegment withUploadId(long id) {
+        return new RemoteSegment(extent, logChecksum, indexBytes, indexChecksum, maxTimestampMs, id);
+    }
+
+    public static boolean isEncodedSize(int sizeBytes) {
+        return sizeBytes == FIXED_BYTES || sizeBytes == FIXED_BYTES + Long.BYTES || sizeBytes == FIXED_BYTES + 2 * Long.BYTES;
+    }
+
+    /**
+     * Encodes the components in their order, big-endian. The size of the SHARE entries and the upload id come last, and
+     * are omitted from the end while they are 0.
+     */
     public byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + (extent.shareBytes() > 0 ? Long.BYTES : 0))
+        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + (uploadId != 0 ? 2 : extent.shareBytes() > 0 ? 1 : 0) * Long.BYTES)
                 .putLong(extent.baseOffset())
                 .putLong(extent.nextOffset())
                 .putLong(extent.sizeBytes())
@@ -30,7 +42,10 @@ public record RemoteSegment(
                 .putInt(indexBytes)
                 .putInt(indexChecksum)
                 .putLong(maxTimestampMs);
-        return (out.hasRemaining() ? out.putLong(extent.shareBytes()) : out).array();
+        if (out.hasRemaining()) {
+            out.putLong(extent.shareBytes());
+        }
+        return (out.hasRemaining() ? out.putLong(uploadId) : out).array();
     }
 
     /** @throws IllegalArgumentException if the length is wrong */
@@ -44,7 +59,6 @@ public record RemoteSegment(
                 new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), shareBytes),
                 in.getInt(),
                 in.getInt(),
-                in.getInt(),
-                in.getLong());
+                in.getInt(), in.getLong(), bytes.length > FIXED_BYTES + Long.BYTES ? in.getLong(FIXED_BYTES + Long.BYTES) : 0);
     }
 }

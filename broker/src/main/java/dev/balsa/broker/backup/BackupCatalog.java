@@ -19,86 +19,114 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-
-/** The manifests in the object store. Thread-safe; futures complete on the control thread. */
-record BackupCatalog(BackupDependencies broker) {
+/**
+ * Finds backups: this cluster's in the metadata, and all others by their manifests in an object store. Thread-safe;
+ * futures complete on the control thread.
+ *
+ * @param sourceUrl empty for the cluster's own store
+ */
+record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     private static final int CONCURRENT_READS = 4;
 
     /**
-     * @param backups newest first, if they are of one cluster
+     * The manifests in a store that the metadata does not have.
+     *
      * @param leftovers the ids of deleted backups whose manifests exist
      */
-    record Listing(List<BackupManifest> backups, List<ObjectProblem> problems, List<String> leftovers) {
-        Optional<BackupManifest> find(String backupId) {
-            return backups.stream()
-                    .filter(manifest -> manifest.getBackup().getBackupId().equals(backupId))
-                    .findFirst();
-        }
-
-        /** Whether the manifest of the last completed backup is among the problems. */
-        boolean isLastUnreadable(BackupState state) {
-            return state.jobs().stream()
-                    .filter(job ->
-                            !job.hasRestore() && job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE)
-                    .map(job -> job.getJob().getBackupId())
-                    .filter(id -> !state.deleted().contains(id))
-                    .limit(1)
-                    .anyMatch(id -> problems.stream().anyMatch(problem -> id.equals(backupId(problem.getKey()))));
-        }
-
-        Optional<BackupManifest> newest(BackupState state) {
-            return backups.stream()
-                    .filter(manifest ->
-                            !state.deleted().contains(manifest.getBackup().getBackupId()))
-                    .findFirst();
-        }
+    record Listing(List<BackupManifest> unknown, List<ObjectProblem> problems, List<String> leftovers) {
+        static final Listing EMPTY = new Listing(List.of(), List.of(), List.of());
     }
 
-    CompletableFuture<Listing> listAll() {
-        return list(ObjectKeys.MANIFESTS);
+    BackupCatalog(BackupDependencies broker) {
+        this(broker, "");
+    }
+
+    /** Lists this cluster's backups first, so that those of a drill never pass for its newest. */
+    CompletableFuture<ListBackupsResponse> listAll() {
+        BackupState state = state();
+        Comparator<BackupManifest> order = Comparator.<BackupManifest, Boolean>comparing(this::isOwn)
+                .thenComparingLong(one -> isOwn(one) ? one.getSequence() : one.getBackup().getCutTimeMs())
+                .reversed();
+        return list("", state).thenApply(listing -> ListBackupsResponse.newBuilder()
+                .addAllBackups(Stream.concat(state.backups().stream(), listing.unknown.stream())
+                        .sorted(order)
+                        .map(manifest -> describe(manifest, state))
+                        .toList())
+                .addAllProblems(listing.problems)
+                .setClusterId(broker.clusterId())
+                .build());
     }
 
     CompletableFuture<Listing> listOwn() {
-        return list(ObjectKeys.MANIFESTS + broker.clusterId() + "/");
-    }
-
-    CompletableFuture<List<String>> keys() {
-        return broker.store(ObjectStorage.Pool.CONTROL, StoredObjects::manifestKeys);
+        return list(broker.clusterId() + "/", state());
     }
 
     /** Returns the key of the manifest, whichever cluster wrote it, or fails with {@code BACKUP_NOT_FOUND}. */
     CompletableFuture<String> locate(String backupId) {
-        return keys().thenCompose(keys -> keys.stream()
-                .filter(key -> backupId(key).equals(backupId) && !isDeleted(key))
+        if (state().backup(backupId).isPresent()) {
+            return CompletableFuture.completedFuture(broker.objects().keys().manifest(backupId));
+        }
+        return keys("").thenCompose(keys -> keys.stream()
+                .filter(key -> ObjectKeys.backupId(key).equals(backupId) && !state().deleted().contains(backupId))
                 .findFirst()
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> Futures.failed(Failure.of(
                         ErrorReason.BACKUP_NOT_FOUND,
-                        broker.objects().url() + " has no complete backup " + backupId
-                                + "; see `balsa backup list`"))));
+                        (sourceUrl.isEmpty() ? broker.objects().url() : sourceUrl) + " has no complete backup "
+                                + backupId + "; see `balsa backup list`"))));
     }
 
-    CompletableFuture<BackupManifest> read(String key) {
-        return broker.store(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key));
+    CompletableFuture<BackupManifest> find(String backupId) {
+        return state().backup(backupId)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> locate(backupId)
+                        .thenCompose(key -> read(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key))));
     }
 
-    CompletableFuture<List<StoredObject>> stillDamaged(Listing own, BackupState state) {
-        List<StoredObject> found = state.damaged();
-        if (own.isLastUnreadable(state)) {
-            // It may be the newest backup again after the next listing.
-            return CompletableFuture.completedFuture(found);
+    CompletableFuture<DescribeBackupResponse> describe(String backupId) {
+        return find(backupId).thenCompose(manifest -> read(ObjectStorage.Pool.CONTROL, store -> {
+            BackupContents contents = StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
+            MetadataBackup metadata = StoredObjects.read(store, contents.getMetadata(), MetadataBackup.parser());
+            BackupState state = state();
+            return DescribeBackupResponse.newBuilder()
+                    .setBackup(describe(manifest, state))
+                    .addAllTopics(topics(contents, metadata))
+                    .addAllLost(Stream.concat(state.scrub().getDamageList().stream(), Stream.of(state.scrub().getOverflow()))
+                            .filter(damage -> state.backups().contains(manifest) && BackupState.affects(damage, manifest))
+                            .map(LostRanges::of)
+                            .toList())
+                    .build();
+        }));
+    }
+
+    private static Collection<DescribeBackupResponse.Topic> topics(BackupContents contents, MetadataBackup metadata) {
+        Map<String, TopicBackup> stored = new HashMap<>();
+        contents.getTopicsList().forEach(topic -> stored.put(topic.getName(), topic));
+        List<DescribeBackupResponse.Topic> topics = new ArrayList<>();
+        for (TopicDefinition definition : metadata.getTopicsList()) {
+            var topic = DescribeBackupResponse.Topic.newBuilder()
+                    .setName(definition.getName())
+                    .setReplicationFactor(definition.getReplicationFactor());
+            definition.getConfigsList().forEach(option -> topic.putConfigs(option.getKey(), option.getValue()));
+            stored.getOrDefault(definition.getName(), TopicBackup.getDefaultInstance())
+                    .getPartitionsList()
+                    .forEach(partition -> topic.addPartitionsBuilder()
+                            .setStartOffset(partition.getStartOffset())
+                            .setEndOffset(partition.getEndOffset())
+                            .setSizeBytes(partition.getSizeBytes()));
+            topics.add(topic.build());
         }
-        Optional<BackupManifest> newest = own.newest(state);
-        return newest.isEmpty() || found.isEmpty()
-                ? CompletableFuture.completedFuture(List.of())
-                : broker.store(
-                        ObjectStorage.Pool.BACKUP, store -> DamagedObjects.remaining(store, newest.get(), found));
+        return topics;
+    }
+
+    private static Backup describe(BackupManifest manifest, BackupState state) {
+        return state.backup(manifest.getBackup().getBackupId()).map(state::describe).orElse(manifest.getBackup());
     }
 
     CompletableFuture<String> publish(BackupManifest manifest) {
         String key = broker.objects().keys().manifest(manifest.getBackup().getBackupId());
         return broker.store(ObjectStorage.Pool.CONTROL, store -> {
-            StoredObjects.verify(store, manifest.getContents());
+            var _ = StoredObjects.read(store, manifest.getContents());
             StoredObjects.writeManifest(store, key, manifest);
             return key;
         });
@@ -110,44 +138,49 @@ record BackupCatalog(BackupDependencies broker) {
         return new StoreOwnership(broker)
                 .requireMayDelete()
                 .thenCompose(_ -> broker.store(ObjectStorage.Pool.CONTROL, store -> {
-                    store.delete(key);
+                    StoredObjects.deleteManifest(store, key);
                     return key;
                 }));
     }
 
-    /** @throws ObjectStoreException the given one, if it says nothing about the object */
-    static ObjectProblem problem(String key, ObjectStoreException e) throws ObjectStoreException {
-        return switch (e.kind()) {
-            case NOT_FOUND, CORRUPT ->
-                ObjectProblem.newBuilder()
-                        .setKey(key)
-                        .setProblem(String.valueOf(e.getMessage()))
-                        .build();
-            case UNAVAILABLE, MISCONFIGURED -> throw e;
-        };
+    /** Runs a task on the catalog's store, which need not be writable. */
+    <T> CompletableFuture<T> read(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
+        return broker.thread()
+                .adopt(broker.objects().read(pool, sourceUrl, (source, _) -> task.run(source)))
+                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)));
     }
 
-    private CompletableFuture<Listing> list(String prefix) {
-        return keys().thenApply(keys ->
-                        keys.stream().filter(key -> key.startsWith(prefix)).toList())
+    /** @throws ObjectStoreException the given one, if it says nothing about the object */
+    static ObjectProblem.Builder problem(String key, ObjectStoreException e) throws ObjectStoreException {
+        if (!e.isDamage()) {
+            throw e;
+        }
+        return ObjectProblem.newBuilder().setKey(key).setProblem(String.valueOf(e.getMessage()));
+    }
+
+    private CompletableFuture<List<String>> keys(String folder) {
+        return read(ObjectStorage.Pool.CONTROL, store -> StoredObjects.manifestKeys(store, folder));
+    }
+
+    private CompletableFuture<Listing> list(String folder, BackupState state) {
+        Set<String> known = state.backups().stream()
+                .map(manifest -> broker.objects().keys().manifest(manifest.getBackup().getBackupId()))
+                .collect(Collectors.toSet());
+        return keys(folder)
                 .thenCompose(keys -> broker.thread()
                         .inBatches(
-                                keys,
+                                keys.stream().filter(key -> !known.contains(key)).toList(),
                                 CONCURRENT_READS,
-                                key -> broker.store(ObjectStorage.Pool.CONTROL, store -> listOne(store, key))))
+                                key -> read(ObjectStorage.Pool.CONTROL, store -> listOne(store, key))))
                 .thenApply(parts -> new Listing(
-                        parts.stream()
-                                .flatMap(part -> part.backups.stream())
-                                .sorted(Comparator.comparingLong(BackupManifest::getSequence)
-                                        .reversed())
-                                .toList(),
+                        parts.stream().flatMap(part -> part.unknown.stream()).toList(),
                         parts.stream().flatMap(part -> part.problems.stream()).toList(),
                         parts.stream().flatMap(part -> part.leftovers.stream()).toList()));
     }
 
     private Listing listOne(ObjectStore store, String key) throws IOException {
-        if (isDeleted(key)) {
-            return new Listing(List.of(), List.of(), List.of(backupId(key)));
+        if (state().deleted().contains(ObjectKeys.backupId(key))) {
+            return new Listing(List.of(), List.of(), List.of(ObjectKeys.backupId(key)));
         }
         try {
             BackupManifest manifest = StoredObjects.readManifest(store, key);
@@ -157,18 +190,23 @@ record BackupCatalog(BackupDependencies broker) {
                         ObjectStoreException.Kind.CORRUPT,
                         "it is a copy of the manifest of backup " + backup.getBackupId());
             }
-            return new Listing(List.of(manifest), List.of(), List.of());
+            // An operator who discards a cluster may overlook the second copies of its manifests.
+            boolean isDiscarded = !isOwn(manifest)
+                    && store.head(key).isEmpty()
+                    && store.head(manifest.getContents().getKey()).isEmpty();
+            return isDiscarded ? Listing.EMPTY : new Listing(List.of(manifest), List.of(), List.of());
         } catch (ObjectStoreException e) {
             boolean isGone = e.kind() == ObjectStoreException.Kind.NOT_FOUND;
-            return new Listing(List.of(), isGone ? List.of() : List.of(problem(key, e)), List.of());
+            return isGone ? Listing.EMPTY : new Listing(List.of(), List.of(problem(key, e).build()), List.of());
         }
     }
 
-    private boolean isDeleted(String key) {
-        return broker.metadata().image().backups().deleted().contains(backupId(key));
+    private boolean isOwn(BackupManifest manifest) {
+        return manifest.getBackup().getClusterId().equals(broker.clusterId());
     }
 
-    private static String backupId(String key) {
-        return key.substring(key.lastIndexOf('/') + 1, key.lastIndexOf('.'));
+    /** The metadata says nothing about another store, even if that is a copy of this cluster's. */
+    private BackupState state() {
+        return sourceUrl.isEmpty() ? broker.metadata().image().backups() : BackupState.INITIAL;
     }
 }

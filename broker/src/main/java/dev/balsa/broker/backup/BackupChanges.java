@@ -48,14 +48,17 @@ final class BackupChanges {
     static BackupState start(MetadataImage image, BackupJob job, boolean isScheduled, boolean isFull)
             throws FailureException {
         BackupState state = image.backups();
-        // Every backup shares the tiered objects, so a full one does not replace those.
-        boolean isParentDamaged =
-                state.damaged().stream().map(StoredObject::getKey).anyMatch(ObjectKeys::isBackupData);
+        if (image.isStoreFrozen()) {
+            throw Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE).toException();
+        }
+        if (state.backups().size() >= BackupState.MAX_BACKUPS) {
+            throw Failures.invalid("the cluster has " + BackupState.MAX_BACKUPS + " backups, which is the limit; delete some with `balsa backup delete`").toException();
+        }
         return state.started(StoredBackupJob.newBuilder()
                 .setJob(job)
                 .setScheduled(isScheduled)
                 .setParentId(
-                        isFull || isParentDamaged
+                        isFull
                                 ? ""
                                 : state.latestBackup().map(Backup::getBackupId).orElse(""))
                 .setFencedDirectories(image.fenced().size())
@@ -81,28 +84,30 @@ final class BackupChanges {
         return state.withJob(job.build()).withDeleted(backupId);
     }
 
-    /** @throws FailureException if the running job needs the backup's objects */
-    static BackupState delete(BackupState state, String backupId, BackupCatalog.Listing own) throws FailureException {
-        if (state.running()
+    /** Whether the running job needs the backup's objects. */
+    static boolean isInUse(BackupState state, String backupId) {
+        return state.running()
                 .filter(job -> job.getParentId().equals(backupId)
                         || job.getJob().getBackupId().equals(backupId))
-                .isPresent()) {
+                .isPresent();
+    }
+
+    /** @throws FailureException if the backup is in use */
+    static BackupState delete(BackupState state, String backupId) throws FailureException {
+        if (isInUse(state, backupId)) {
             state.requireIdle();
         }
-        BackupState after = state.withDeleted(backupId);
-        return isLatest(state, backupId) ? after.withLatest(own.newest(after)) : after;
+        return state.withDeleted(backupId);
     }
 
-    /** The list is bounded, and the findings in an older backup must not displace those in the newest. */
-    static BackupState addDamage(BackupState state, String backupId, List<StoredObject> found) {
-        List<StoredObject> damaged = new ArrayList<>(state.damaged());
-        damaged.addAll(isLatest(state, backupId) ? 0 : damaged.size(), found);
-        return state.withDamaged(damaged);
-    }
-
-    private static boolean isLatest(BackupState state, String backupId) {
-        return state.latestBackup()
-                .filter(latest -> latest.getBackupId().equals(backupId))
-                .isPresent();
+    /** Adds backups that were found in the store. They count as damaged until the scrub has seen their objects. */
+    static BackupState adopt(BackupState state, List<BackupManifest> found) {
+        BackupState after = state;
+        for (BackupManifest manifest : found) {
+            if (after.backups().size() < BackupState.MAX_BACKUPS) {
+                after = after.withBackup(manifest).withScrub(scrub -> ScrubChanges.addDamagedBackup(scrub, manifest));
+            }
+        }
+        return after;
     }
 }

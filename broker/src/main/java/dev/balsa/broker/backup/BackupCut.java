@@ -232,10 +232,7 @@ final class BackupCut {
                 return Futures.failed(
                         Failure.of(ErrorReason.NO_LEADER, partition.id() + " was deleted during the cut"));
             }
-            int leaderId = broker.leaders().find(partition.id()) instanceof LeaderLookup.Route.Known known
-                    ? known.leader().leaderId()
-                    : LeaderAddress.UNKNOWN_ID;
-            byLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
+            byLeader.computeIfAbsent(broker.leaderOf(partition.id()), _ -> new ArrayList<>()).add(partition);
         }
         List<PartitionAssignment> leaderless = byLeader.get(LeaderAddress.UNKNOWN_ID);
         if (leaderless != null) {
@@ -266,6 +263,10 @@ final class BackupCut {
         for (PartitionAssignment one : partitions) {
             long groupId = one.partition().group().value();
             request.addGroupIds(groupId);
+            TopicImage topic = image.topic(one.topicId());
+            if (topic != null && !topic.isTiered() && image.tieredTopics().contains(topic.id())) {
+                request.addUntieredGroupIds(groupId);
+            }
             Integer holderId = queueCaptures.get(groupId);
             if (holderId != null) {
                 if (holderId != brokerId) {

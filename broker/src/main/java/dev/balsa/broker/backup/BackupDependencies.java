@@ -21,7 +21,7 @@ public record BackupDependencies(
         Controller controller,
         MetadataSource metadata,
         LeaderLookup leaders,
-        BackupPeers peers,
+        BackupPeers peers, StorePeers storePeers,
         ObjectStorage objects,
         BrokerConfig config,
         ControlThread thread,
@@ -43,6 +43,13 @@ public record BackupDependencies(
     CompletableFuture<Void> submit(ControllerCommand command) {
         return thread.adopt(controller.submit(command, clock.nanos() + TIMEOUT_NANOS))
                 .thenAccept(_ -> {});
+    }
+
+    /** Returns {@link LeaderAddress#UNKNOWN_ID} if the partition has no known leader. */
+    int leaderOf(PartitionId partition) {
+        return leaders.find(partition) instanceof LeaderLookup.Route.Known known
+                ? known.leader().leaderId()
+                : LeaderAddress.UNKNOWN_ID;
     }
 
     /** On the monotonic clock. */

@@ -89,8 +89,8 @@ public final class BackupParticipant implements AutoCloseable {
                 case CUT_STEP_CAPTURE_QUEUES -> forEachGroup(request, group -> cut.captureQueues(group, deadlineNanos));
                 case CUT_STEP_CAPTURE -> {
                     Set<Long> withQueues = Set.copyOf(request.getQueueGroupIdsList());
-                    yield forEachGroup(
-                            request, group -> cut.capture(group, withQueues.contains(group.value()), deadlineNanos));
+                    Set<Long> untiered = Set.copyOf(request.getUntieredGroupIdsList());
+                    yield forEachGroup(request, group -> cut.capture(group, withQueues.contains(group.value()), !untiered.contains(group.value()), deadlineNanos));
                 }
                 case CUT_STEP_RELEASE -> forEachGroup(request, group -> cut.release(group, deadlineNanos));
                 case CUT_STEP_DISCARD -> {
@@ -226,7 +226,7 @@ public final class BackupParticipant implements AutoCloseable {
                     });
         }
 
-        CompletableFuture<CutResult> capture(RaftGroupId group, boolean hasQueues, long deadlineNanos) {
+        CompletableFuture<CutResult> capture(RaftGroupId group, boolean hasQueues, boolean isTiered, long deadlineNanos) {
             if (!equals(cuts.get(id))) {
                 return lost();
             }
@@ -250,7 +250,7 @@ public final class BackupParticipant implements AutoCloseable {
             partitions.put(group, replica.partition());
             // The name may by now be that of a recreated topic.
             return sources.partitions
-                    .capture(id, replica.partition(), states, LEASE_MS)
+                    .capture(id, replica.partition(), states, isTiered, LEASE_MS)
                     .thenCompose(size -> replica.equals(sources.replicas.find(replica.partition()))
                             ? CompletableFuture.completedFuture(
                                     CutResult.newBuilder().setSizeBytes(size).build())

@@ -37,14 +37,18 @@ public final class BackupRequests implements BackupApi.Operations {
     private final ControllerRouter controller;
     private final JobSupervisor jobs;
     private final Restores restores;
-    private final BackupCatalog catalog;
+    private final StoreScrubber scrubber;
+ private final Suspects suspects;
+ private final BackupCatalog catalog;
 
     public BackupRequests(
-            BackupDependencies broker, ControllerRouter controller, JobSupervisor jobs, Restores restores) {
+            BackupDependencies broker, ControllerRouter controller, JobSupervisor jobs, Restores restores, StoreScrubber scrubber, Suspects suspects) {
         this.broker = broker;
         this.controller = controller;
         this.jobs = jobs;
         this.restores = restores;
+ this.scrubber = scrubber;
+ this.suspects = suspects;
         this.catalog = new BackupCatalog(broker);
     }
 
@@ -62,16 +66,14 @@ public final class BackupRequests implements BackupApi.Operations {
     public CompletableFuture<BackupJob> restore(RequestContext context, RestoreBackupRequest request) {
         BackupJob job = BackupChanges.newJob(broker, request.getRequestId()).toBuilder()
                 .setBackupId(request.getBackupId())
-                .setKind(
-                        request.getTopic().isEmpty()
+                .setKind(request.getDryRun() ? BackupJobKind.BACKUP_JOB_KIND_DRY_RUN : request.getTopic().isEmpty()
                                 ? BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER
                                 : BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC)
                 .build();
         return start(
                 context,
                 job,
-                image -> catalog.locate(request.getBackupId())
-                        .thenCompose(catalog::read)
+                image -> new BackupCatalog(broker, request.getSourceUrl()).find(request.getBackupId())
                         .thenApply(manifest -> StoredBackupJob.newBuilder()
                                 .setJob(job)
                                 .setRestore(request)
@@ -82,34 +84,53 @@ public final class BackupRequests implements BackupApi.Operations {
     }
 
     @Override
-    public CompletableFuture<ListBackupsResponse> list() {
-        return catalog.listAll()
-                .thenApply(listing -> ListBackupsResponse.newBuilder()
-                        .addAllBackups(listing.backups().stream()
-                                .map(BackupManifest::getBackup)
-                                .sorted(Comparator.comparingLong(Backup::getCutTimeMs)
-                                        .reversed())
-                                .toList())
-                        .addAllProblems(listing.problems())
-                        .build());
+    public CompletableFuture<ListBackupsResponse> list(String sourceUrl) {
+        return new BackupCatalog(broker, sourceUrl).listAll();
     }
 
     @Override
-    public CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request) {
+    public CompletableFuture<DescribeBackupResponse> describe(DescribeBackupRequest request) {
+        return new BackupCatalog(broker, request.getSourceUrl()).describe(request.getBackupId());
+    }
+
+    @Override
+    public CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request) {
+        var source = new BackupCatalog(broker, request.getSourceUrl());
         return Futures.attempt(() -> {
             var page = new VerificationPage(request.getPageToken(), broker.clock());
-            return catalog.locate(request.getBackupId())
-                    .thenCompose(key -> broker.store(ObjectStorage.Pool.BACKUP, store -> page.verify(store, key)))
+            return source.locate(request.getBackupId())
+                    .thenCompose(key -> source.read(ObjectStorage.Pool.BACKUP, store -> page.verify(store, key)))
                     // A backup that was deleted meanwhile is not a damaged one.
                     .thenCompose(response -> response.getProblemsCount() == 0
                             ? CompletableFuture.completedFuture(response)
-                            : catalog.locate(request.getBackupId())
-                                    .thenCompose(key ->
-                                            key.equals(broker.objects().keys().manifest(request.getBackupId()))
-                                                    ? recordDamage(context, request.getBackupId(), page.damaged())
-                                                    : CompletableFuture.completedFuture(null))
+                            : source.locate(request.getBackupId())
+                                    .thenCompose(_ -> report(request, response))
                                     .thenApply(_ -> response));
         });
+    }
+
+    /** Waits for the controller, so that a backup that follows the verification shares nothing damaged. */
+    private CompletableFuture<Void> report(VerifyBackupRequest request, VerifyBackupResponse response) {
+        if (request.getSourceUrl().isEmpty()) {
+            response.getProblemsList().forEach(problem -> suspects.add(problem.getKey()));
+        }
+        return suspects.flush();
+    }
+
+    @Override
+    public CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick) {
+        if (broker.objects().url().isEmpty()) {
+            return Futures.failed(Failure.of(
+                    ErrorReason.OBJECT_STORE_NOT_CONFIGURED,
+                    "the cluster has no object store; set object.store.url on every node"));
+        }
+        var response = ScrubStoreResponse.newBuilder();
+        return change(context, image -> image.backups().withScrub(scrub -> {
+                    response.setNumber(scrub.getRequested() + 1);
+                    scrub.setRequested(response.getNumber()).setRequestedAtMs(broker.clusterClock().now().estimateMs());
+                    return isQuick ? scrub : scrub.setReadRequested(true).clearCursor();
+                }))
+                .thenApply(_ -> response.build());
     }
 
     @Override
@@ -137,7 +158,7 @@ public final class BackupRequests implements BackupApi.Operations {
             var status = GetBackupStatusResponse.newBuilder()
                     .setIntervalMs(schedule.intervalMs())
                     .setKeep(schedule.keep())
-                    .setStoreUrl(broker.objects().url());
+                    .setStoreUrl(broker.objects().url()).setScrub(scrubber.status(image.backups()));
             image.backups().jobs().forEach(job -> status.addJobs(jobs.withProgress(job.getJob())));
             image.backups().latestBackup().ifPresent(status::setLatest);
             return status.build();
@@ -148,7 +169,7 @@ public final class BackupRequests implements BackupApi.Operations {
     public CompletableFuture<CancelRestoreResponse> cancelRestore(RequestContext context) {
         var response = CancelRestoreResponse.newBuilder();
         ControllerCommand.BackupChange cancel = image -> {
-            StoredBackupJob running = image.backups().runningRestore().orElse(null);
+            StoredBackupJob running = image.backups().running().filter(StoredBackupJob::hasRestore).orElse(null);
             if (running == null) {
                 return image.backups();
             }
@@ -164,20 +185,15 @@ public final class BackupRequests implements BackupApi.Operations {
         return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
     }
 
-    private CompletableFuture<CommandResult> recordDamage(
-            RequestContext context, String backupId, List<StoredObject> found) {
-        return change(context, image -> BackupChanges.addDamage(image.backups(), backupId, found));
-    }
+    
 
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
         return catalog.locate(backupId)
                 .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
-                        ? new StoreOwnership(broker).requireMayDelete().thenCompose(_ -> catalog.listOwn())
+                        ? new StoreOwnership(broker).requireMayDelete()
                         : Futures.failed(Failures.invalid("backup " + backupId
-                                + " belongs to another cluster; delete it there. If that cluster is gone, remove" + " "
-                                + key
-                                + " from the store, and after its last backup everything under clusters/<its id>/")))
-                .thenCompose(own -> change(context, image -> BackupChanges.delete(image.backups(), backupId, own)));
+                                + " belongs to another cluster; delete it there. If that cluster is gone, remove " + key + " and its copy below " + ObjectKeys.MANIFEST_COPIES + " from the store, and after its last backup everything under clusters/<its id>/")))
+                .thenCompose(_ -> change(context, image -> BackupChanges.delete(image.backups(), backupId)));
     }
 
     private CompletableFuture<CommandResult> change(RequestContext context, ControllerCommand.BackupChange change) {

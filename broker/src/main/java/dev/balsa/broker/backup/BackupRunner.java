@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a backup: cuts until one cut is uploaded, commits its manifest, and then writes that to the store. */
+/** Takes a backup: cuts until one cut is uploaded and checked, commits its manifest, and then writes that to the store. */
 final class BackupRunner implements JobRunner {
     /** Failed cuts delay commits for at most a quarter of the time. */
     private static final int PAUSE_PER_HOLD = 3;
@@ -43,6 +43,7 @@ final class BackupRunner implements JobRunner {
     private @Nullable BackupCut lastCut;
     private @Nullable Uploaded uploaded;
     private int permanentFailures;
+ private boolean sharesObjects = true;
 
     BackupRunner(BackupDependencies broker, RunningJob job) {
         this.broker = broker;
@@ -80,63 +81,96 @@ final class BackupRunner implements JobRunner {
         }
     }
 
-    /** Returns the objects of a backup that belong to no partition. */
-    static List<StoredObject> clusterObjects(StoredObject contentsObject, BackupContents contents) {
-        return Stream.of(
-                        List.of(contentsObject, contents.getMetadata()),
-                        contents.getGroupsList(),
-                        contents.getTransactionsList())
-                .flatMap(List::stream)
-                .toList();
-    }
+    
 
-    static List<PartitionBackupSummary> partitions(BackupContents contents) {
+    private static List<PartitionBackupSummary> partitions(BackupContents contents) {
         return contents.getTopicsList().stream()
                 .flatMap(topic -> topic.getPartitionsList().stream())
                 .toList();
     }
 
     private CompletableFuture<Void> resume(BackupCatalog.Listing own) {
-        Optional<BackupManifest> published = own.find(backupId);
+        Optional<BackupManifest> published = own.unknown().stream().filter(one -> one.getBackup().getBackupId().equals(backupId)).findFirst();
         if (published.isPresent()) {
-            return complete(published.get());
-        }
+ // Its second copy may be missing.
+ return catalog.publish(published.get()).thenCompose(_ -> complete(published.get()));
+ }
         if (job.stored().hasManifest() || wasRecovered()) {
             return publish();
         }
         CompletableFuture<Uploaded> data = uploaded == null
-                ? readParent(own).thenCompose(this::cutAndUpload)
+                ? readParent().thenCompose(this::cutAndUpload)
                 : CompletableFuture.completedFuture(uploaded);
         return data.thenCompose(result -> {
                     uploaded = result;
                     job.phase("writing the manifest");
                     return broker.store(ObjectStorage.Pool.CONTROL, store -> writeContents(store, result, own))
-                            .thenCompose(manifest -> commit(manifest, result.cut.warnings()));
+                            .thenCompose(manifest -> checkAndCommit(manifest, result.cut.warnings()));
                 })
                 .thenCompose(_ -> publish());
     }
 
-    /** The first manifest stands, so that every controller writes the same bytes. */
-    private CompletableFuture<Void> commit(BackupManifest manifest, List<String> warnings) {
-        return job.update(stored -> stored.hasManifest()
-                ? stored
-                : stored.toBuilder()
-                        .setManifest(manifest)
-                        .setJob(stored.getJob().toBuilder().addAllWarnings(warnings))
-                        .build());
+    /**
+     * The brokers have uploaded to the stores that they see. So every node must see the last object, and the controller
+     * all of them.
+     */
+    private CompletableFuture<Void> checkAndCommit(BackupManifest manifest, List<String> warnings) {
+        job.phase("checking objects");
+        Set<String> doubtful = ScrubChanges.keys(broker.metadata().image().backups().scrub());
+        
+        var check = new StoreCheck(broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> job.progressed()));
+        return broker.thread()
+                .adopt(broker.objects().requireShared(manifest.getContents()))
+                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)))
+                .thenCompose(_ -> check.candidate(manifest))
+                .thenCompose(_ -> Futures.attempt(() -> commit(manifest, warnings, check)));
+    }
+
+    /**
+     * Records that the topic itself has lost make the backup a partial one, since they would otherwise prevent all
+     * backups. The first manifest stands, so that every controller writes the same bytes.
+     */
+    private CompletableFuture<Void> commit(BackupManifest manifest, List<String> warnings, StoreCheck check)
+            throws FailureException {
+        var lost = new LostRanges();
+        for (ObjectDamage damage : check.findings()) {
+            broker.objects().suspect(damage.getKey());
+            if (damage.getOnlyCopy()) {
+                lost.add(LostRanges.of(damage));
+            } else if (damage.getLastSequence() > 0) {
+                uploaded = null;
+                captures.clear();
+                sharesObjects &= ObjectKeys.SegmentKey.parse(damage.getKey()).isPresent();
+                throw Failure.of(ErrorReason.OBJECT_CORRUPT, damage.getProblem() + "; see `balsa cluster health`").toException();
+            }
+        }
+        BackupManifest.Builder checked = manifest.toBuilder();
+        if (!lost.isEmpty()) {
+            checked.getBackupBuilder().setCondition(BackupCondition.BACKUP_CONDITION_DAMAGED);
+        }
+        BackupJob described = lost.addTo(job.stored().getJob().toBuilder().addAllWarnings(warnings).build());
+        return job.update(
+                stored -> stored.hasManifest()
+                        ? stored
+                        : stored.toBuilder().setManifest(checked).setJob(described).build(),
+                new ControllerCommand.ChangeBackups(image -> image.backups().withScrub(check::addRepairs)));
     }
 
     /** A parent that is gone or damaged only makes the backup a full one. */
-    private CompletableFuture<BackupContents> readParent(BackupCatalog.Listing own) {
-        CompletableFuture<BackupContents> none = CompletableFuture.completedFuture(BackupContents.getDefaultInstance());
-        return own.find(job.stored().getParentId())
-                .map(parent -> broker.store(
-                        ObjectStorage.Pool.CONTROL,
-                        store -> StoredObjects.read(store, parent.getContents(), BackupContents.parser())))
-                .orElse(none)
-                .exceptionallyCompose(thrown -> Futures.failure(thrown).reason() == ErrorReason.OBJECT_CORRUPT
-                        ? none
-                        : CompletableFuture.failedFuture(thrown));
+    private CompletableFuture<BackupContents> readParent() {
+        
+        return broker.metadata().image().backups().backup(job.stored().getParentId()).filter(_ -> sharesObjects)
+                .map(parent -> broker.store(ObjectStorage.Pool.CONTROL, store -> {
+                    try {
+                        return StoredObjects.read(store, parent.getContents(), BackupContents.parser());
+                    } catch (ObjectStoreException e) {
+                        if (e.isDamage()) {
+                            return BackupContents.getDefaultInstance();
+                        }
+                        throw e;
+                    }
+                }))
+                .orElse(CompletableFuture.completedFuture(BackupContents.getDefaultInstance()));
     }
 
     private CompletableFuture<Uploaded> cutAndUpload(BackupContents parent) {
@@ -167,16 +201,18 @@ final class BackupRunner implements JobRunner {
         long uploadedBytes = partitions.stream()
                 .mapToLong(PartitionBackupSummary::getUploadedBytes)
                 .sum();
-        for (StoredObject object : clusterObjects(root, contents)) {
+        BackupManifest.Builder manifest = BackupManifest.newBuilder().setContents(root);
+ for (NeededObject needed : NeededObject.ofCluster(manifest.build(), contents)) {
+ StoredObject object = needed.object();
             sizeBytes += object.getSizeBytes();
             uploadedBytes += object.getKey().startsWith(prefix) ? object.getSizeBytes() : 0;
         }
-        // The metadata version goes back in a forced recovery, and a listing lacks unreadable manifests.
-        long afterListed =
-                own.backups().isEmpty() ? 0 : own.backups().getFirst().getSequence() + 1;
-        return BackupManifest.newBuilder()
-                .setFormatVersion(StoredObjects.MANIFEST_VERSION)
-                .setContents(root)
+        // The metadata version goes back in a forced recovery.
+        long afterListed = Stream.concat(broker.metadata().image().backups().backups().stream(), own.unknown().stream())
+                .mapToLong(other -> other.getSequence() + 1)
+                .max()
+                .orElse(0);
+        return manifest.setFormatVersion(StoredObjects.MANIFEST_VERSION)
                 .setSequence(Math.max(afterListed, cut.image().version()))
                 .setKeep(BackupSchedule.of(cut.image(), broker.config()).keep())
                 .setBackup(Backup.newBuilder()
@@ -213,8 +249,10 @@ final class BackupRunner implements JobRunner {
                 backup.getSizeBytes(),
                 backup.getPartitionCount(),
                 backup.getPartitionCount());
-        return job.complete(
-                new ControllerCommand.ChangeBackups(image -> image.backups().withLatest(Optional.of(manifest))));
+        boolean isPartial = backup.getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED;
+        return job.complete(new ControllerCommand.ChangeBackups(image -> isPartial
+                ? BackupChanges.adopt(image.backups(), List.of(manifest))
+                : image.backups().withBackup(manifest)));
     }
 
     /** An upload of the manifest may still arrive, when the garbage collector has deleted what it names. */

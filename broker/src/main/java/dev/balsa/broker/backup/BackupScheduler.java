@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Between jobs, the active controller starts scheduled backups, deletes the expired ones, and aligns the metadata with
- * the store's manifests, which a forced recovery or an operator can leave different. Control thread only.
+ * On the active controller, starts scheduled backups and has the expired ones deleted. Between jobs, it also adds the
+ * backups that the store has and the metadata lacks, as after a forced recovery. Control thread only.
  */
 public final class BackupScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -30,13 +30,14 @@ public final class BackupScheduler {
     private static final long REVIEW_INTERVAL_MS = 600_000;
     private static final long REVIEW_RETRY_MS = 10_000;
     private static final long FAILED_BACKUP_RETRY_MS = 600_000;
-    private static final int MAX_DELETIONS = 32;
+    
 
     /** What a review of the manifests rests on. */
-    private record Basis(int term, long revision, BackupSchedule schedule) {}
+    private record Basis(int term, List<StoredBackupJob> jobs, List<String> deleted, long scheduledAtMs, BackupSchedule schedule) {}
 
     private final BackupDependencies broker;
     private final BackupCatalog catalog;
+ private final BackupPruner pruner;
     private Future<?> work = CompletableFuture.completedFuture(null);
     private @Nullable Basis reviewed;
     private long reviewedNanos;
@@ -45,14 +46,16 @@ public final class BackupScheduler {
     public BackupScheduler(BackupDependencies broker) {
         this.broker = broker;
         this.catalog = new BackupCatalog(broker);
+ this.pruner = new BackupPruner(broker);
     }
 
     public void tick() {
         MetadataImage image = broker.metadata().image();
-        if (broker.controller().leadingTerm() == 0
-                || !work.isDone()
-                || image.featureLevel() < FeatureLevel.OBJECT_STORAGE
-                || image.backups().running().isPresent()) {
+        if (broker.controller().leadingTerm() == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
+            return;
+        }
+        pruner.tick(image);
+        if (!work.isDone() || image.backups().running().isPresent() || image.isStoreFrozen()) {
             return;
         }
         Basis basis = basis(image);
@@ -60,10 +63,10 @@ public final class BackupScheduler {
         long reviewAfterMs = hasReviewFailed ? REVIEW_RETRY_MS : REVIEW_INTERVAL_MS;
         if (!broker.objects().url().isEmpty()
                 && (!basis.equals(reviewed) || broker.millisSince(reviewedNanos) >= reviewAfterMs)) {
-            work = broker.thread().adopt(review(basis, image.backups())).whenComplete((_, thrown) -> {
+            work = broker.thread().adopt(review(basis)).whenComplete((_, thrown) -> {
                 if (thrown != null && !hasReviewFailed) {
                     LOG.info(
-                            "Cannot look for expired backups yet: {}",
+                            "Cannot list the backups yet: {}",
                             Futures.failure(thrown).message());
                 }
                 hasReviewFailed = thrown != null;
@@ -92,29 +95,12 @@ public final class BackupScheduler {
         return intervalMs > 0 && now.expiryMs(intervalMs) - state.scheduledAtMs() >= intervalMs;
     }
 
-    /** A change leads to another review, which removes the manifests. */
-    private CompletableFuture<Void> review(Basis basis, BackupState state) {
-        return catalog.listOwn()
-                .thenCompose(own -> broker.thread()
-                        .inBatches(own.leftovers(), 1, catalog::remove)
-                        .thenCompose(_ -> catalog.stillDamaged(own, state))
-                        .thenCompose(damaged -> {
-                            BackupState after = pruned(
-                                    state.withLatest(own.newest(state)).withDamaged(damaged),
-                                    basis.schedule.expired(own.backups()));
-                            return after.equals(state)
-                                    ? CompletableFuture.completedFuture(null)
-                                    : change(basis, _ -> after);
-                        }));
-    }
-
-    /** Deletes the oldest ones, and few enough for the metadata to remember them all. */
-    private static BackupState pruned(BackupState state, List<BackupManifest> expired) {
-        BackupState after = state;
-        for (BackupManifest manifest : expired.reversed().subList(0, Math.min(expired.size(), MAX_DELETIONS))) {
-            after = after.withDeleted(manifest.getBackup().getBackupId());
-        }
-        return after;
+    private CompletableFuture<Void> review(Basis basis) {
+        return catalog.listOwn().thenCompose(own -> broker.thread()
+                .inBatches(own.leftovers(), 1, catalog::remove)
+                .thenCompose(_ -> own.unknown().isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown()))));
     }
 
     /** Has no effect if the basis has changed. */
@@ -129,7 +115,7 @@ public final class BackupScheduler {
     private Basis basis(MetadataImage image) {
         return new Basis(
                 broker.controller().leadingTerm(),
-                image.backups().revision(),
+                image.backups().jobs(), image.backups().deleted(), image.backups().scheduledAtMs(),
                 BackupSchedule.of(image, broker.config()));
     }
 }

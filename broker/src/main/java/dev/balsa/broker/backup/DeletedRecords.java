@@ -27,10 +27,11 @@ import java.util.stream.Collectors;
  *
  * @param tombstones the ids of deleted topics
  * @param logStarts the positive log start offsets, by Raft group id
+ * @param unlisted the keys of {@link UnlistedObjects}
  */
-record DeletedRecords(MetadataImage image, SortedSet<UUID> tombstones, Map<Long, Long> logStarts) {
+record DeletedRecords(MetadataImage image, SortedSet<UUID> tombstones, Map<Long, Long> logStarts, Set<String> unlisted) {
     /** Asks all replicas of tiered partitions. A broker that does not respond contributes no evidence. */
-    static CompletableFuture<DeletedRecords> collect(MetadataImage image, GarbageCollector.LogStarts brokers) {
+    static CompletableFuture<DeletedRecords> collect(MetadataImage image, GarbageCollector.LogStarts brokers, Set<String> unlisted) {
         List<PartitionImage> partitions = image.topics().values().stream()
                 .filter(topic -> topic.isTiered() || image.tieredTopics().contains(topic.id()))
                 .flatMap(topic -> topic.partitions().stream())
@@ -56,12 +57,12 @@ record DeletedRecords(MetadataImage image, SortedSet<UUID> tombstones, Map<Long,
                 majorityLogStart(partition, byGroup.getOrDefault(group, List.of()))
                         .ifPresent(offset -> logStarts.put(group, offset));
             }
-            return new DeletedRecords(image, tombstones(image), logStarts);
+            return new DeletedRecords(image, tombstones(image), logStarts, unlisted);
         });
     }
 
     boolean isEmpty() {
-        return tombstones.isEmpty() && logStarts.isEmpty();
+        return tombstones.isEmpty() && logStarts.isEmpty() && unlisted.isEmpty();
     }
 
     boolean contains(ObjectKeys.SegmentKey segment) {

@@ -44,7 +44,7 @@ public final class GarbageCollector {
     }
 
     /** Changes when there may be new garbage, apart from that of retention. */
-    private record Trigger(int term, long backupRevision, long tombstones, long takeover, int fences) {}
+    private record Trigger(int term, List<StoredBackupJob> jobs, List<String> deletedBackups, long tombstones, long takeover, int fences) {}
 
     /** Records that a running backup may have captured before their deletion. Later backups cannot have them. */
     private record Deferred(DeletedRecords records, String backupId) {}
@@ -95,7 +95,7 @@ public final class GarbageCollector {
             }
             return;
         }
-        if (term == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
+        if (term == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE || image.isStoreFrozen()) {
             deferred = null;
             emptySinceNanos.clear();
             failures = 0;
@@ -115,7 +115,7 @@ public final class GarbageCollector {
         }
         var trigger = new Trigger(
                 term,
-                image.backups().revision(),
+                image.backups().jobs(), image.backups().deleted(),
                 tombstones,
                 StoreOwnership.takeover(image),
                 image.fenced().size());
@@ -165,7 +165,7 @@ public final class GarbageCollector {
         BackupState state = image.backups();
         return !state.jobs().isEmpty()
                 || !state.deleted().isEmpty()
-                || state.latest().isPresent();
+                || !state.backups().isEmpty();
     }
 
     private CompletableFuture<Void> collectBackups(MetadataImage image) {
@@ -188,8 +188,10 @@ public final class GarbageCollector {
 
     private CompletableFuture<Void> collectDeleted(MetadataImage image) {
         deferred = null;
-        return broker.thread()
-                .adopt(DeletedRecords.collect(image, logStarts))
+        CompletableFuture<Set<String>> unlisted = image.hasTieredTopics()
+                ? new UnlistedObjects(broker, image).find()
+                : CompletableFuture.completedFuture(Set.of());
+        return unlisted.thenCompose(keys -> broker.thread().adopt(DeletedRecords.collect(image, logStarts, keys)))
                 .thenCompose(records -> records.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : broker.readImage().thenCompose(after -> sweepOrDefer(records, after)));
@@ -208,9 +210,9 @@ public final class GarbageCollector {
         Set<UUID> empty = new TreeSet<>(records.tombstones());
         return tiered.run(records.image(), key -> {
                     Optional<ObjectKeys.SegmentKey> segment =
-                            broker.objects().keys().parseSegment(key);
+                            ObjectKeys.SegmentKey.parse(key);
                     segment.ifPresent(found -> empty.remove(found.topicId()));
-                    return segment.filter(records::contains).isPresent();
+                    return segment.filter(records::contains).isPresent() || records.unlisted().contains(key);
                 })
                 .thenCompose(_ -> expireTombstones(empty));
     }
@@ -243,7 +245,7 @@ public final class GarbageCollector {
                 boolean isNew = failure.isEmpty();
                 failure = "unneeded objects are not being deleted: " + cause.message()
                         + (cause.reason() == ErrorReason.OBJECT_CORRUPT
-                                ? "; find the damaged backup with `balsa backup verify`, and delete it"
+                                ? "; put the object back, or delete the backup that `balsa backup list` shows as damaged"
                                 : "");
                 if (isNew) {
                     LOG.warn("{}", failure);

@@ -66,23 +66,23 @@ final class ObjectSweep {
     CompletableFuture<Void> run(MetadataImage basis, Predicate<String> isCandidate) {
         neededBefore = needed;
         needed = new HashSet<>();
-        return list("", new TreeSet<>(), basis, isCandidate);
+        return list(new ListingPages(prefix), new TreeSet<>(), basis, isCandidate);
     }
 
     private CompletableFuture<Void> list(
-            String token, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
-        return call(store -> store.list(prefix, token)).thenCompose(page -> {
-            page.objects().stream()
+            ListingPages pages, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
+        return call(pages::next).thenCompose(page -> {
+ page.stream()
                     .map(ObjectStore.Listed::key)
                     .filter(isCandidate)
                     .forEach(batch::add);
-            if (page.nextToken().isEmpty()) {
+            if (!pages.hasNext()) {
                 return sweep(batch, basis);
             }
             CompletableFuture<Void> room = batch.size() < BATCH_KEYS
                     ? CompletableFuture.completedFuture(null)
                     : sweep(batch, basis).thenRun(batch::clear);
-            return room.thenCompose(_ -> list(page.nextToken(), batch, basis, isCandidate));
+            return room.thenCompose(_ -> list(pages, batch, basis, isCandidate));
         });
     }
 
@@ -93,7 +93,7 @@ final class ObjectSweep {
         return new StoreOwnership(broker).requireMayDelete().thenCompose(image -> {
             image.backups()
                     .running()
-                    .map(job -> keys.backupData(job.getJob().getBackupId()))
+                    .map(job -> job.hasRestore() ? keys.staging(job) : keys.backupData(job.getJob().getBackupId()))
                     .ifPresent(running -> batch.removeIf(key -> key.startsWith(running)));
             return listManifests()
                     .thenCompose(listed -> broker.readImage().thenCompose(after -> {
@@ -102,7 +102,7 @@ final class ObjectSweep {
                                 after.backups().deleted().equals(image.backups().deleted())
                                         && after.fenced().equals(basis.fenced());
                         return isCurrent
-                                ? readManifests(image.backups(), listed)
+                                ? readManifests(image.backups(), listed).thenApply(found -> Stream.concat(found.stream(), after.backups().backups().stream().map(BackupManifest::getContents)).distinct().toList())
                                 : Futures.failed(Failures.noLeader("the metadata has changed meanwhile"));
                     }))
                     .thenCompose(contents -> deleteUnreferenced(batch, contents));
@@ -110,28 +110,37 @@ final class ObjectSweep {
     }
 
     private CompletableFuture<List<String>> listManifests() {
-        return call(store -> StoredObjects.list(store, ObjectKeys.MANIFESTS + keys.clusterId() + "/").stream()
-                .map(ObjectStore.Listed::key)
-                .filter(key -> key.endsWith(".manifest"))
-                .toList());
+        return call(store -> StoredObjects.manifestKeys(store, keys.clusterId() + "/"));
     }
 
-    /** Returns the contents objects of this cluster's backups. A deleted backup loses its manifest before its data. */
+    /**
+ * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup loses
+ * its manifest before its data.
+ */
     CompletableFuture<List<StoredObject>> readManifests(BackupState state) {
         return listManifests().thenCompose(listed -> readManifests(state, listed));
     }
 
     private CompletableFuture<List<StoredObject>> readManifests(BackupState state, List<String> listed) {
         Set<String> deleted = state.deleted().stream().map(keys::manifest).collect(Collectors.toSet());
+        Set<String> known = state.backups().stream()
+                .map(manifest -> keys.manifest(manifest.getBackup().getBackupId()))
+                .collect(Collectors.toSet());
         return each(
-                        listed,
+                        listed.stream().filter(key -> !known.contains(key)).toList(),
                         key -> deleted.contains(key)
-                                ? delete(key).thenApply(_ -> Optional.<BackupManifest>empty())
+                                ? call(store -> {
+                                    StoredObjects.deleteManifest(store, key);
+                                    return Optional.<BackupManifest>empty();
+                                })
                                 : call(store -> Optional.of(StoredObjects.readManifest(store, key))))
-                .thenApply(stored -> Stream.concat(
-                                stored.stream(),
-                                Stream.of(state.latest(), state.running().map(StoredBackupJob::getManifest)))
-                        .flatMap(Optional::stream)
+                .thenApply(stored -> Stream.of(
+                                state.backups().stream(),
+                                stored.stream().flatMap(Optional::stream),
+                                state.running().stream()
+                                        .filter(job -> job.getRestore().getSourceUrl().isEmpty())
+                                        .map(StoredBackupJob::getManifest))
+                        .flatMap(manifests -> manifests)
                         .map(BackupManifest::getContents)
                         .filter(contents -> contents.getKey().startsWith(keys.backupData()))
                         .distinct()
@@ -164,7 +173,7 @@ final class ObjectSweep {
     /** @param previous the descriptions of the previous backup, which idle partitions share; replaced by this one's */
     private CompletableFuture<List<Void>> subtract(
             Set<String> batch, StoredObject backup, Predicate<String> isAffected, Set<StoredObject> previous) {
-        Consumer<StoredObject> keep = object -> batch.remove(object.getKey());
+        Consumer<StoredObject> keep = object -> StoredObjects.copies(object).forEach(copy -> batch.remove(copy.getKey()));
         return call(store -> StoredObjects.read(store, backup, BackupContents.parser()))
                 .thenCompose(contents -> {
                     List<StoredObject> descriptions = new ArrayList<>();

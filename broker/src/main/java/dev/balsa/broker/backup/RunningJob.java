@@ -106,8 +106,10 @@ public final class RunningJob {
                 .thenAccept(_ -> {});
     }
 
+    /** Ends the job as complete or, if it has recorded losses, as partial. */
     public CompletableFuture<Void> complete(ControllerCommand... commands) {
-        return end(BackupJobState.BACKUP_JOB_STATE_COMPLETE, "", commands);
+        boolean isPartial = stored().getJob().getTotalLost() > 0;
+        return end(isPartial ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE, "", commands);
     }
 
     /** @param error the cause and a remedy */
@@ -156,14 +158,19 @@ public final class RunningJob {
     }
 
     private CompletableFuture<Void> end(BackupJobState state, String error, ControllerCommand... commands) {
-        BackupJob ended = status().toBuilder()
-                .setState(state)
-                .clearPhase()
-                .clearWarnings()
-                .addAllWarnings(stored().getJob().getWarningsList())
-                .setError(shorten(error))
-                .build();
-        return update(job -> job.toBuilder().setJob(ended).build(), commands);
+        BackupJob progress = status();
+        return update(
+                job -> job.toBuilder()
+                        .setJob(job.getJob().toBuilder()
+                                .setState(state)
+                                .clearPhase()
+                                .setError(shorten(error))
+                                .setDoneBytes(progress.getDoneBytes())
+                                .setTotalBytes(progress.getTotalBytes())
+                                .setDonePartitions(progress.getDonePartitions())
+                                .setTotalPartitions(progress.getTotalPartitions()))
+                        .build(),
+                commands);
     }
 
     private boolean isActiveIn(MetadataImage image) {

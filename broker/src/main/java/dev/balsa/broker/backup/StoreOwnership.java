@@ -45,10 +45,9 @@ record StoreOwnership(BackupDependencies broker) {
         return check().thenAccept(_ -> {});
     }
 
-    /** Like {@link #requireOwner}, but also fails during a probation. Returns linearizably read metadata. */
+    /** Like {@link #requireOwner}, but also fails during a probation or a move of the store. Returns linearizably read metadata. */
     CompletableFuture<MetadataImage> requireMayDelete() {
-        return check().thenCompose(checked -> isOnProbation(checked.image())
-                ? Futures.failed(
+        return check().thenCompose(checked -> checked.image().isStoreFrozen() ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE)) : isOnProbation(checked.image()) ? Futures.failed(
                         Failures.noLeader(
                                 "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
                 : CompletableFuture.completedFuture(checked.image()));

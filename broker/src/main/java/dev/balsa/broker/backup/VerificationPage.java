@@ -35,7 +35,7 @@ final class VerificationPage {
 
     private final MonotonicClock clock;
     private final VerifyBackupResponse.Builder response = VerifyBackupResponse.newBuilder();
-    private final List<StoredObject> damaged = new ArrayList<>();
+    
     private final CRC32C checksum;
 
     /** 0 for the metadata and the coordinators, followed by one for each partition. */
@@ -60,28 +60,36 @@ final class VerificationPage {
 
     /** @throws IOException if the store fails, which says nothing about the backup */
     VerifyBackupResponse verify(ObjectStore store, String manifestKey) throws IOException {
-        BackupManifest manifest = null;
+        String key = manifestKey;
         try {
-            manifest = StoredObjects.readManifest(store, manifestKey);
+            BackupManifest manifest = StoredObjects.readManifest(store, key);
             response.setTotalBytes(manifest.getBackup().getSizeBytes());
+            if (section == 0 && object == 0 && position == 0) {
+                checkCopies(store, StoredObjects.describe(key, StoredObjects.encode(manifest)));
+            }
+            key = manifest.getContents().getKey();
             BackupContents contents = StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
             verify(
                     store,
-                    BackupRunner.clusterObjects(manifest.getContents(), contents),
-                    BackupRunner.partitions(contents));
+                    NeededObject.ofCluster(manifest, contents).stream().map(NeededObject::object).toList(),
+                    contents.getTopicsList().stream().flatMap(topic -> topic.getPartitionsList().stream()).toList());
         } catch (ObjectStoreException e) {
-            if (manifest == null) {
-                response.addProblems(BackupCatalog.problem(manifestKey, e));
-            } else {
-                report(manifest.getContents(), e);
-            }
+            response.addProblems(BackupCatalog.problem(key, e));
         }
         return response.build();
     }
 
-    /** Returns the objects among the problems of this page, without the manifest. */
-    List<StoredObject> damaged() {
-        return damaged;
+    /** Reads an object that is stored twice, which is lost only if both copies are. */
+    private void checkCopies(ObjectStore store, StoredObject expected) throws IOException {
+        List<ObjectProblem.Builder> problems = new ArrayList<>();
+        List<StoredObject> copies = StoredObjects.copies(expected);
+        for (StoredObject copy : copies) {
+            StoredObjects.damage(store, copy, /* reads= */ true)
+                    .ifPresent(problem -> problems.add(ObjectProblem.newBuilder().setKey(copy.getKey()).setProblem(problem)));
+        }
+        if (!problems.isEmpty()) {
+            response.addProblems(problems.getFirst().setRecoverable(problems.size() < copies.size()));
+        }
     }
 
     private void verify(ObjectStore store, List<StoredObject> first, List<PartitionBackupSummary> partitions)
@@ -124,11 +132,16 @@ final class VerificationPage {
 
     /** Returns whether the object is finished. */
     private boolean readNext(ObjectStore store, StoredObject expected) throws IOException {
+        if (ObjectKeys.otherCopy(expected.getKey()).isPresent()) {
+            checkCopies(store, expected);
+            response.setCheckedBytes(response.getCheckedBytes() + expected.getSizeBytes());
+            return true;
+        }
         int length = Math.clamp(expected.getSizeBytes() - position, 0, READ_BYTES);
         boolean isLast = position + length >= expected.getSizeBytes();
         try {
             // The extra byte detects an object that is too long.
-            byte[] bytes = store.get(expected.getKey(), position, isLast ? length + 1 : length);
+            byte[] bytes = StoredObjects.get(store, expected.getKey(), position, isLast ? length + 1 : length);
             checksum.update(bytes);
             position += length;
             response.setCheckedBytes(response.getCheckedBytes() + length);
@@ -147,8 +160,7 @@ final class VerificationPage {
     }
 
     private void report(StoredObject found, ObjectStoreException e) throws ObjectStoreException {
-        response.addProblems(BackupCatalog.problem(found.getKey(), e));
-        damaged.add(found);
+        response.addProblems(BackupCatalog.problem(found.getKey(), e).setRecoverable(found.getKey().endsWith(".idx")));
     }
 
     /** {@link CRC32C} cannot be seeded, so this runs it backwards to find the four bytes that have the value. */

@@ -337,6 +337,16 @@ public final class BrokerKeys {
             ConfigType.number(100, 86_400_000),
             "300000",
             "Interval at which the active controller deletes the objects that no topic or backup needs.");
+    public static final ConfigKey<Long> OBJECT_STORE_SCRUB_INTERVAL_MS = key(
+            "object.store.scrub.interval.ms",
+            ConfigType.longNumber(100, 31_536_000_000L),
+            "604800000",
+            "Time after a scrub until the active controller downloads and verifies all objects again. It checks much more often that they exist.");
+    public static final ConfigKey<Long> OBJECT_STORE_SCRUB_BYTES_PER_SECOND = key(
+            "object.store.scrub.bytes.per.second",
+            ConfigType.longNumber(1_024, Long.MAX_VALUE),
+            "33554432",
+            "Average rate at which the scrub downloads objects.");
     public static final ConfigKey<Boolean> AUTHORIZATION_ENABLE = key(
             "authorization.enable",
             ConfigType.flag(),

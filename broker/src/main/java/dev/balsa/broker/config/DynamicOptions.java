@@ -26,6 +26,22 @@ public final class DynamicOptions {
             "0",
             "Takes the cluster's objects over from a stopped copy of the cluster whose last claim has at most this number.");
 
+    public static final OptionDefinition STORE_FROZEN = new OptionDefinition(
+            "object.store.frozen",
+            ValueType.BOOLEAN,
+            "false",
+            "Stops uploads, backups, the deletion of objects and of local segments, so that the object store can be copied and moved.");
+
+    public static final String FROZEN_MESSAGE = "the object store is frozen; once it has been moved, run"
+            + " `balsa config alter --set object.store.frozen=false`";
+
+    /**
+     * The options that can delete backups or prevent them. They need the right to delete a backup, have one value for
+     * all brokers, and are never restored.
+     */
+    public static final List<String> OF_BACKUPS =
+            List.of(BACKUP_INTERVAL_MS.name(), BACKUP_KEEP.name(), STORE_TAKEOVER.name(), STORE_FROZEN.name());
+
     /** The defaults of topic options, which the configuration file may set too. */
     static final List<OptionDefinition> TOPIC_DEFAULTS = Stream.of(TopicOption.values())
             .filter(option -> !option.brokerKey().isEmpty())
@@ -51,8 +67,7 @@ public final class DynamicOptions {
                     List.of(
                             BACKUP_INTERVAL_MS,
                             BACKUP_KEEP,
-                            STORE_TAKEOVER,
-                            throttle(LEADER_THROTTLE),
+                            STORE_TAKEOVER, STORE_FROZEN, throttle(LEADER_THROTTLE),
                             throttle(FOLLOWER_THROTTLE),
                             groupDefault(GroupOptions.SESSION_TIMEOUT_MS),
                             groupDefault(GroupOptions.HEARTBEAT_INTERVAL_MS)),

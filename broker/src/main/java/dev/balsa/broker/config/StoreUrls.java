@@ -4,10 +4,11 @@ import java.net.URI;
 import java.net.URISyntaxException;
 
 /** Validates the URLs of the object store. An error never repeats the value, which may hold a secret. */
-final class StoreUrls {
+public final class StoreUrls {
     private StoreUrls() {}
 
-    static String store(String text) {
+    /** @throws IllegalArgumentException unless it is empty or a valid value of {@code object.store.url} */
+    public static String store(String text) {
         return check(text, "file:(//)?/[^/?#][^?#]*|s3://[\\w.-]+(/[\\w-][\\w.-]*+)*+/?");
     }
 

@@ -61,7 +61,8 @@ final class ConfigControl {
                     writes ? List.of(new MetadataRecord.ConfigsChanged(scope, after)) : List.of(),
                     new CommandResult.ClusterChanged());
         }
-        checkTopic(image, after);
+        checkLags(before, after);
+ checkLevels(image, after);
         checkLengths(after, topic.partitions().size());
         String minInSync = TopicOption.MIN_INSYNC_REPLICAS.key();
         if (!Objects.equals(before.get(minInSync), after.get(minInSync))) {
@@ -77,8 +78,21 @@ final class ConfigControl {
             throws FailureException {
         SortedMap<String, String> checked =
                 apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
-        checkTopic(image, checked);
+        checkLags(Map.of(), checked);
+ checkLevels(image, checked);
         return checked;
+    }
+
+    /** Likewise. The original's defaults become options of the topic, and may conflict with its own. */
+    static SortedMap<String, String> ofRestoredTopic(
+            MetadataImage image, String name, Map<String, String> original, Map<String, String> overrides)
+            throws FailureException {
+        ConfigScope scope = ConfigScope.topic(name);
+        SortedMap<String, String> before = apply(image, scope, Map.of(), ConfigChange.of(original, List.of()));
+        SortedMap<String, String> after = apply(image, scope, before, ConfigChange.of(overrides, List.of()));
+        checkLags(before, after);
+        checkLevels(image, after);
+        return after;
     }
 
     /** Ties the heap for the lists of throttled replicas to the number of partitions, which has a budget. */
@@ -147,14 +161,19 @@ final class ConfigControl {
         return String.join(",", elements);
     }
 
-    private static void checkTopic(MetadataImage image, Map<String, String> configs) throws FailureException {
+    /** An existing conflict does not block unrelated changes. */
+ private static void checkLags(Map<String, String> before, Map<String, String> configs) throws FailureException {
         long minLagMs = number(configs, TopicOption.MIN_COMPACTION_LAG_MS);
         long maxLagMs = number(configs, TopicOption.MAX_COMPACTION_LAG_MS);
-        if (minLagMs > maxLagMs) {
+        boolean isChanged = minLagMs != number(before, TopicOption.MIN_COMPACTION_LAG_MS) || maxLagMs != number(before, TopicOption.MAX_COMPACTION_LAG_MS);
+ if (isChanged && minLagMs > maxLagMs) {
             throw invalid("min.compaction.lag.ms (" + minLagMs + ") must not exceed max.compaction.lag.ms (" + maxLagMs
                     + ")");
-        }
-        for (TopicOption option : TopicOption.values()) {
+ }
+ }
+
+ private static void checkLevels(MetadataImage image, Map<String, String> configs) throws FailureException {
+ for (TopicOption option : TopicOption.values()) {
             if (!isBaseline(option, configs)) {
                 FeatureControl.checkLevel(
                         "this value of " + option.key(), FeatureLevel.KAFKA_ADMINISTRATION, image.featureLevel());

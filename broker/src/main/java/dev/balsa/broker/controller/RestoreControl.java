@@ -66,7 +66,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         return switch (request) {
             case RestoreRequest.CreateTopics create -> createTopics(create);
             case RestoreRequest.AddSettings add ->
-                add.settings().stream().flatMap(this::missingPart).toList();
+                add.settings().stream().flatMap(new RestoredSettings(image)::add).toList();
             case RestoreRequest.ResetProducers(long next) ->
                 Stream.concat(
                                 deleteTransactions(),
@@ -80,23 +80,31 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                         ? List.of()
                         : List.of(new MetadataRecord.TieredTopicChanged(id, false));
             case RestoreRequest.Finish() ->
-                forRestored(MetadataRecord.RestoreFinished::new).toList();
+                image.backups().runningRestore().stream().flatMap(this::keep).toList();
             case RestoreRequest.RollBack() ->
-                image.backups().runningRestore().stream()
-                        .flatMap(this::rollBack)
-                        .toList();
+                image.backups().runningRestore().stream().flatMap(this::rollBack).toList();
+            case RestoreRequest.RemoveSettings() ->
+                image.backups().rollingBack().map(new RestoredSettings(image)::remove).orElse(List.of());
         };
+    }
+
+    private Stream<MetadataRecord> keep(StoredBackupJob job) {
+        return Stream.concat(
+                forRestored(MetadataRecord.RestoreFinished::new), Stream.of(new RestoredSettings(image).forget(job)));
     }
 
     private Stream<MetadataRecord> rollBack(StoredBackupJob job) {
         if (job.getFencedDirectories() != image.fenced().size()) {
             // A forced recovery may have lost the job's completion, after which clients wrote to the topics.
-            return forRestored(MetadataRecord.RestoreFinished::new);
+ return keep(job);
         }
         boolean hasImported = job.getRestore().getTopic().isEmpty()
                 && job.getRestoreStepValue() >= RestoreStep.RESTORE_STEP_COORDINATORS_VALUE;
-        return Stream.concat(
-                forRestored(MetadataRecord.TopicDeleted::new), hasImported ? deleteTransactions() : Stream.empty());
+        return Stream.of(
+                        forRestored(MetadataRecord.TopicDeleted::new),
+                        hasImported ? deleteTransactions() : Stream.<MetadataRecord>empty(),
+                        new RestoredSettings(image).remove(job).stream())
+                .flatMap(records -> records);
     }
 
     private Stream<MetadataRecord> forRestored(Function<UUID, MetadataRecord> record) {
@@ -112,25 +120,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         return topic == null ? Stream.empty() : Stream.of(new MetadataRecord.TopicDeleted(topic.id()));
     }
 
-    private Stream<MetadataRecord> missingPart(MetadataRecord setting) {
-        if (setting instanceof MetadataRecord.ConfigsChanged options) {
-            SortedMap<String, String> merged = new TreeMap<>(options.configs());
-            // These would let the cluster delete objects that it has from before the restore.
-            merged.remove(DynamicOptions.STORE_TAKEOVER.name());
-            if (image.backups().latest().isPresent()) {
-                merged.remove(BrokerKeys.BACKUP_KEEP.name());
-                merged.remove(BrokerKeys.BACKUP_INTERVAL_MS.name());
-            }
-            merged.putAll(image.configs(options.scope()));
-            return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
-        }
-        return setting instanceof MetadataRecord.SecurityChanged change
-                        && !image.security()
-                                .entries()
-                                .containsKey(change.entry().key())
-                ? Stream.of(setting)
-                : Stream.empty();
-    }
+    
 
     private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
         List<MetadataRecord> records = new ArrayList<>();
@@ -180,10 +170,10 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         }
         configs.putAll(topic.configs());
         Map<String, String> original = Map.copyOf(configs);
-        configs.putAll(topic.overrides());
+        
         SortedMap<String, String> checked;
         try {
-            checked = ConfigControl.ofNewTopic(image, topic.name(), configs);
+            checked = ConfigControl.ofRestoredTopic(image, topic.name(), original, topic.overrides());
             TieringOptions.check(image, original, checked, settings.hasObjectStore());
             ConfigControl.checkLengths(checked, topic.sources().size());
         } catch (FailureException e) {

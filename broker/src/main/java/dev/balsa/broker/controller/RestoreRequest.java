@@ -49,6 +49,9 @@ public sealed interface RestoreRequest {
     /** Keeps the topics of the running restore. Must share its entry with the end of the job. */
     record Finish() implements RestoreRequest {}
 
-    /** Deletes the topics of the running restore, if there is one. Must share its entry with the end of the job. */
+    /** Undoes the running restore, if there is one. Must share its entry with the end of the job. */
     record RollBack() implements RestoreRequest {}
+
+    /** Continues a rollback whose settings did not fit into its entry. */
+    record RemoveSettings() implements RestoreRequest {}
 }

@@ -57,7 +57,7 @@ public final class StoreRegistrar {
         return backups.storeId().equals(oldId)
                 && (oldId.isEmpty()
                         || (image.tieredTopics().isEmpty()
-                                && backups.latest().isEmpty()
+                                && backups.backups().isEmpty()
                                 && backups.running().isEmpty()
                                 && image.topics().values().stream().noneMatch(TopicImage::isTiered)));
     }

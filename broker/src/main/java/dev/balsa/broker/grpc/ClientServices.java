@@ -134,8 +134,10 @@ public final class ClientServices {
     private static ServerServiceDefinition backups(BrokerIdentity identity, BackupApi api, Forwarder forwarder) {
         return new ServiceBuilder(BackupServiceGrpc.getServiceDescriptor(), identity)
                 .add(BackupServiceGrpc.getCreateBackupMethod(), forwarder, api::create)
-                .add(BackupServiceGrpc.getListBackupsMethod(), (call, _) -> api.list(call))
-                .add(BackupServiceGrpc.getVerifyBackupMethod(), forwarder, api::verify)
+                .add(BackupServiceGrpc.getListBackupsMethod(), api::list)
+ .add(BackupServiceGrpc.getDescribeBackupMethod(), api::describe)
+ .add(BackupServiceGrpc.getScrubStoreMethod(), forwarder, api::scrub)
+ .add(BackupServiceGrpc.getVerifyBackupMethod(), forwarder, api::verify)
                 .add(BackupServiceGrpc.getDeleteBackupMethod(), forwarder, api::delete)
                 .add(BackupServiceGrpc.getRestoreBackupMethod(), forwarder, api::restore)
                 .add(BackupServiceGrpc.getCancelRestoreMethod(), forwarder, (call, _) -> api.cancelRestore(call))

@@ -38,4 +38,10 @@ public record BackupSchedule(long intervalMs, int keep, boolean isKeepCommitted)
                 .mapToObj(scheduled::get)
                 .toList();
     }
+
+    /** The warning for a restored cluster whose original had a schedule with these options of the command. */
+    public static String omitted(String options) {
+        return "the original cluster took scheduled backups, and a restored one does not; run `balsa backup schedule "
+                + options + "`, or `balsa backup schedule --off` if this is a drill";
+    }
 }

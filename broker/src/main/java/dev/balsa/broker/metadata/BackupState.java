@@ -16,38 +16,39 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-
 /**
- * What the metadata log knows about backups and restores. The object store has the list of backups.
+ * What the metadata log knows about backups, restores and the scrub. A backup exists until its deletion is committed
+ * here, whatever the object store lists.
  *
  * @param revision grows with every change
  * @param jobs the recent ones, newest first; only the first can be running
- * @param latest this cluster's newest backup
+ * @param backups this cluster's, newest first
  * @param deleted the ids of recently deleted or abandoned backups, whose manifests a delayed upload can bring back
  * @param scheduledAtMs the cluster time from which the schedule's interval counts, or 0
  * @param storeId names the marker of the cluster's object store; empty until a store is marked
- * @param damaged objects that a verification has found missing or corrupt, and that the newest backup may need
  */
 public record BackupState(
         long revision,
         List<StoredBackupJob> jobs,
-        Optional<BackupManifest> latest,
+        List<BackupManifest> backups,
         List<String> deleted,
         long scheduledAtMs,
         String storeId,
-        List<StoredObject> damaged) {
-    public static final BackupState INITIAL =
-            new BackupState(0, List.of(), Optional.empty(), List.of(), 0, "", List.of());
+        ScrubState scrub) {
+    public static final BackupState INITIAL = of(BackupsChanged.getDefaultInstance());
+
+    /** Every change writes the whole list to the metadata log, at about 250 bytes per backup. */
+    public static final int MAX_BACKUPS = 4_000;
 
     private static final int MAX_JOBS = 16;
+    private static final int MAX_LOST_OF_OLD_JOB = 10;
     private static final long RESTORE_RETRY_MS = 500;
     private static final int MAX_DELETED = 256;
-    private static final int MAX_DAMAGED = 16;
 
     public BackupState {
         jobs = List.copyOf(jobs);
+        backups = List.copyOf(backups);
         deleted = List.copyOf(deleted);
-        damaged = List.copyOf(damaged);
     }
 
     public Optional<StoredBackupJob> running() {
@@ -62,8 +63,14 @@ public record BackupState(
                 .findFirst();
     }
 
+    /** Excludes a dry run. */
     public Optional<StoredBackupJob> runningRestore() {
-        return running().filter(StoredBackupJob::hasRestore);
+        return running().filter(job -> job.hasRestore() && !job.getRestore().getDryRun());
+    }
+
+    /** The failed restore whose users, ACLs, quotas and options are still being removed. */
+    public Optional<StoredBackupJob> rollingBack() {
+        return jobs.stream().limit(1).filter(job -> running().isEmpty() && job.getAddedSettingsCount() > 0).findFirst();
     }
 
     /** Whether a running restore creates, or has created, this topic. That of a whole cluster covers every name. */
@@ -90,13 +97,41 @@ public record BackupState(
         return request.getNewName().isEmpty() ? request.getTopic() : request.getNewName();
     }
 
+    public Optional<BackupManifest> backup(String backupId) {
+        return backups.stream()
+                .filter(manifest -> manifest.getBackup().getBackupId().equals(backupId))
+                .findFirst();
+    }
+
     public Optional<Backup> latestBackup() {
-        return latest.map(BackupManifest::getBackup);
+        return backups.stream().findFirst().map(this::describe);
+    }
+
+    /** Adds to one of this cluster's backups what the scrub knows about it. */
+    public Backup describe(BackupManifest manifest) {
+        return manifest.getBackup().toBuilder()
+                .setCondition(
+                        isDamaged(manifest)
+                                ? BackupCondition.BACKUP_CONDITION_DAMAGED
+                                : BackupCondition.BACKUP_CONDITION_INTACT)
+                .build();
+    }
+
+    public boolean isDamaged(BackupManifest manifest) {
+        return affects(scrub.getOverflow(), manifest)
+                || scrub.getDamageList().stream().anyMatch(damage -> affects(damage, manifest));
+    }
+
+    /** Whether the backup cannot be restored in full because of the damage. */
+    public static boolean affects(ObjectDamage damage, BackupManifest manifest) {
+        return damage.getLastSequence() > 0
+                && damage.getFirstSequence() <= manifest.getSequence()
+                && manifest.getSequence() <= damage.getLastSequence();
     }
 
     /** @throws FailureException {@code BACKUP_IN_PROGRESS} if a job is running */
     public void requireIdle() throws FailureException {
-        if (running().isPresent()) {
+        if (running().isPresent() || rollingBack().isPresent()) {
             BackupJob job = jobs.getFirst().getJob();
             String verb = job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP ? "taken" : "restored";
             throw Failure.of(
@@ -116,14 +151,24 @@ public record BackupState(
             return this;
         }
         requireIdle();
-        if (deleted.contains(job.getJob().getBackupId())) {
+        if (deleted.contains(job.getJob().getBackupId())
+                && job.getRestore().getSourceUrl().isEmpty()) {
             throw Failure.of(
                             ErrorReason.BACKUP_NOT_FOUND,
                             "backup " + job.getJob().getBackupId() + " has been deleted; see `balsa backup list`")
                     .toException();
         }
-        return new BackupState(
-                revision + 1, prepend(job, jobs, MAX_JOBS), latest, deleted, scheduledAtMs, storeId, damaged);
+        List<StoredBackupJob> older = jobs.stream().map(BackupState::abbreviate).toList();
+        return with(next -> next.clearJobs().addAllJobs(prepend(job, older, MAX_JOBS)));
+    }
+
+    private static StoredBackupJob abbreviate(StoredBackupJob job) {
+        List<LostRange> lost = job.getJob().getLostList();
+        return job.toBuilder()
+                .setJob(job.getJob().toBuilder()
+                        .clearLost()
+                        .addAllLost(lost.subList(0, Math.min(lost.size(), MAX_LOST_OF_OLD_JOB))))
+                .build();
     }
 
     /** Replaces the job that has the same id. */
@@ -131,65 +176,71 @@ public record BackupState(
         List<StoredBackupJob> after = jobs.stream()
                 .map(job -> job.getJob().getJobId().equals(changed.getJob().getJobId()) ? changed : job)
                 .toList();
-        return new BackupState(revision + 1, after, latest, deleted, scheduledAtMs, storeId, damaged);
+        return with(next -> next.clearJobs().addAllJobs(after));
     }
 
-    public BackupState withLatest(Optional<BackupManifest> manifest) {
-        return latest.equals(manifest)
-                ? this
-                : new BackupState(revision + 1, jobs, manifest, deleted, scheduledAtMs, storeId, damaged);
+    /** Adds a backup, unless it is known or deleted. */
+    public BackupState withBackup(BackupManifest manifest) {
+        String backupId = manifest.getBackup().getBackupId();
+        if (backup(backupId).isPresent() || deleted.contains(backupId)) {
+            return this;
+        }
+        List<BackupManifest> after = Stream.concat(Stream.of(manifest), backups.stream())
+                .sorted(Comparator.comparingLong(BackupManifest::getSequence).reversed())
+                .toList();
+        return with(next -> next.clearBackups().addAllBackups(after));
     }
 
     public BackupState withDeleted(String backupId) {
+        List<BackupManifest> after = backups.stream()
+                .filter(manifest -> !manifest.getBackup().getBackupId().equals(backupId))
+                .toList();
         return deleted.contains(backupId)
                 ? this
-                : new BackupState(
-                        revision + 1,
-                        jobs,
-                        latest,
-                        prepend(backupId, deleted, MAX_DELETED),
-                        scheduledAtMs,
-                        storeId,
-                        damaged);
+                : with(next -> next.clearBackups()
+                        .addAllBackups(after)
+                        .clearDeleted()
+                        .addAllDeleted(prepend(backupId, deleted, MAX_DELETED)));
     }
 
     public BackupState withScheduledAt(long timeMs) {
-        return new BackupState(revision + 1, jobs, latest, deleted, timeMs, storeId, damaged);
+        return with(next -> next.setScheduledAtMs(timeMs));
     }
 
     public BackupState withStoreId(String id) {
-        return new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, id, damaged);
+        return with(next -> next.setStoreId(id));
     }
 
-    /** Keeps only the first few, which suffice to tell that a backup is damaged. */
-    public BackupState withDamaged(List<StoredObject> objects) {
-        List<StoredObject> kept = objects.stream().distinct().limit(MAX_DAMAGED).toList();
-        return kept.equals(damaged)
-                ? this
-                : new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, storeId, kept);
+    public BackupState withScrub(UnaryOperator<ScrubState.Builder> change) {
+        ScrubState changed = change.apply(scrub.toBuilder()).build();
+        return changed.equals(scrub) ? this : with(next -> next.setScrub(changed));
+    }
+
+    private BackupState with(UnaryOperator<BackupsChanged.Builder> change) {
+        return of(change.apply(toMessage().toBuilder()).setRevision(revision + 1).build());
     }
 
     static BackupState of(BackupsChanged message) {
         return new BackupState(
                 message.getRevision(),
                 message.getJobsList(),
-                message.hasLatest() ? Optional.of(message.getLatest()) : Optional.empty(),
+                message.getBackupsList(),
                 message.getDeletedList(),
                 message.getScheduledAtMs(),
                 message.getStoreId(),
-                message.getDamagedList());
+                message.getScrub());
     }
 
     BackupsChanged toMessage() {
-        var message = BackupsChanged.newBuilder()
+        return BackupsChanged.newBuilder()
                 .setRevision(revision)
                 .addAllJobs(jobs)
+                .addAllBackups(backups)
                 .addAllDeleted(deleted)
-                .addAllDamaged(damaged)
                 .setScheduledAtMs(scheduledAtMs)
-                .setStoreId(storeId);
-        latest.ifPresent(message::setLatest);
-        return message.build();
+                .setStoreId(storeId)
+                .setScrub(scrub)
+                .build();
     }
 
     private static <T> List<T> prepend(T first, List<T> rest, int max) {

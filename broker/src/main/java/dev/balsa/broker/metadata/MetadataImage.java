@@ -100,6 +100,11 @@ public record MetadataImage(
         return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered);
     }
 
+    /** Whether the operator has stopped all changes of the object store, in order to move it. */
+    public boolean isStoreFrozen() {
+        return Boolean.parseBoolean(configs(ConfigScope.CLUSTER).get(DynamicOptions.STORE_FROZEN.name()));
+    }
+
     /** Returns the groups that have options, ordered by name. */
     public List<String> configuredGroups() {
         return dynamicConfigs.keySet().stream()

@@ -5,14 +5,20 @@ import dev.balsa.log.io.ObjectStoreException;
 import java.io.IOException;
 import java.util.OptionalLong;
 
-/** Runs a check after every answer that a wrong store, such as an empty mount point, would also have given. */
-record CheckedStore(ObjectStore store, Check check) implements ObjectStore {
+/**
+ * Guards a task against the wrong store.
+ *
+ * @param check runs after every response that a wrong store, such as an empty mount point, would also have given
+ * @param beforeWrite runs before every change
+ */
+record CheckedStore(ObjectStore store, Check check, Check beforeWrite) implements ObjectStore {
     interface Check {
         void run() throws IOException;
     }
 
     @Override
     public void put(String key, long sizeBytes, Content content) throws IOException {
+        beforeWrite.run();
         store.put(key, sizeBytes, content);
         check.run();
     }
@@ -37,8 +43,9 @@ record CheckedStore(ObjectStore store, Check check) implements ObjectStore {
 
     @Override
     public void copy(String fromKey, String toKey) throws IOException {
+        beforeWrite.run();
         try {
-            store.copy(fromKey, toKey);
+ store.copy(fromKey, toKey);
         } catch (ObjectStoreException e) {
             throw checked(e);
         }
@@ -53,6 +60,7 @@ record CheckedStore(ObjectStore store, Check check) implements ObjectStore {
 
     @Override
     public void delete(String key) throws IOException {
+        beforeWrite.run();
         store.delete(key);
         check.run();
     }

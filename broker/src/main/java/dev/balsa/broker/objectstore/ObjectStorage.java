@@ -16,12 +16,20 @@ public interface ObjectStorage {
         /** The data of backups and restores. */
         BACKUP,
         /** Manifests, listings and deletions. */
-        CONTROL
+        CONTROL,
+        /** Checks and repairs of existing objects. */
+        SCRUB
     }
 
     /** May block on the store and on local files, but never on another thread. */
     interface Task<T extends @Nullable Object> {
         T run(ObjectStore store) throws IOException;
+    }
+
+    /** A task that reads backups, which may be in another store than the cluster's own. */
+    interface SourceTask<T extends @Nullable Object> {
+        /** @param source the same object as {@code own} if it is the same store, and otherwise read-only */
+        T run(ObjectStore source, ObjectStore own) throws IOException;
     }
 
     /** The store's URL, or an empty string if this broker has none. */
@@ -40,4 +48,24 @@ public interface ObjectStorage {
      * store times out. After a timeout the task may still be running, but its further calls of the store fail.
      */
     <T extends @Nullable Object> CompletableFuture<T> submit(Pool pool, Task<T> task);
+
+    /**
+     * Like {@link #submit}, for a task that needs a usable store of its own only if it writes there.
+     *
+     * @param sourceUrl a valid value of {@code object.store.url}; empty for the cluster's own store
+     */
+    default <T extends @Nullable Object> CompletableFuture<T> read(Pool pool, String sourceUrl, SourceTask<T> task) {
+        return submit(pool, store -> task.run(store, store));
+    }
+
+    /**
+     * Succeeds if every node that is alive finds the object in the store that it sees, and the store is not frozen for
+     * a move. Fails with an {@link dev.balsa.log.io.ObjectStoreException}, of the kind NOT_FOUND if this node lacks it.
+     */
+    default CompletableFuture<Void> requireShared(StoredObject object) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Has the scrub check an object that a read has found damaged. Best effort. */
+    default void suspect(String key) {}
 }

@@ -21,9 +21,16 @@ public final class ObjectStoreFailures {
         };
     }
 
+    /** Whether the store has failed the requests for one object, and served others. */
+    public static boolean isUnreadable(Throwable error) {
+        return error instanceof ObjectStoreException failed
+                ? failed.kind() == ObjectStoreException.Kind.UNREADABLE
+                : error.getCause() != null && isUnreadable(error.getCause());
+    }
+
     private static ErrorReason reason(ObjectStoreException.Kind kind) {
         return switch (kind) {
-            case UNAVAILABLE -> ErrorReason.OBJECT_STORE_UNAVAILABLE;
+            case UNAVAILABLE, UNREADABLE -> ErrorReason.OBJECT_STORE_UNAVAILABLE;
             case MISCONFIGURED -> ErrorReason.OBJECT_STORE_NOT_CONFIGURED;
             case NOT_FOUND, CORRUPT -> ErrorReason.OBJECT_CORRUPT;
         };

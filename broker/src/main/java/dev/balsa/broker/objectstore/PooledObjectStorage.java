@@ -25,6 +25,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
     }
 
     private final ObjectStore store;
+    private final SourceStores sources;
     private final String url;
     private final ObjectKeys keys;
     private final Duration timeout;
@@ -36,15 +37,15 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
 
     /** @param timer runs an action after a delay in nanoseconds */
     public PooledObjectStorage(
-            ObjectStore store,
-            String url,
+            ObjectStore store, SourceStores sources, String url,
             ObjectKeys keys,
             Duration timeout,
             Workers workers,
             LongSupplier nanoTime,
             ObjLongConsumer<Runnable> timer) {
         this.store = store;
-        this.url = url;
+        this.sources = sources;
+ this.url = url;
         this.keys = keys;
         this.timeout = timeout;
         this.nanoTime = nanoTime;
@@ -53,7 +54,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
             int threads = switch (pool) {
                 case READ -> 32;
                 case UPLOAD -> 2;
-                case BACKUP, CONTROL -> 4;
+                case BACKUP, CONTROL, SCRUB -> 4;
             };
             String name = "balsa-object-" + pool.name().toLowerCase(Locale.ROOT) + "-";
             pools.put(pool, new StorePool(workers.create(name, threads, MAX_QUEUED_TASKS), threads));
@@ -77,8 +78,15 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
 
     @Override
     public <T extends @Nullable Object> CompletableFuture<T> submit(Pool pool, Task<T> task) {
+        return read(pool, "", (_, own) -> task.run(own));
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> read(Pool pool, String sourceUrl, SourceTask<T> task) {
+        var own = new TimedStore(store, counters, nanoTime, timeout);
+        boolean isOwn = sourceUrl.isEmpty() || sourceUrl.equals(url);
         CompletableFuture<T> result = Objects.requireNonNull(pools.get(pool))
-                .submit(new TimedStore(store, counters, nanoTime, timeout), task);
+                .submit(own, _ -> task.run(isOwn ? own : own.alongside(sources.get(sourceUrl)), own));
         watch();
         return result;
     }
@@ -108,5 +116,6 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
     public void close() {
         pools.values().forEach(StorePool::close);
         store.close();
+ sources.close();
     }
 }

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * Admits work only on the store that the whole cluster uses. The metadata names a marker object, and each node that
  * finds it writes a confirmation beside it. The store is usable while it has the marker and the confirmations of a
  * majority, which a directory on one node's disk never gets. Reads need neither, because their data has checksums.
+ * A copy of the store has these objects too, so whatever gives up a local copy first calls {@link #requireShared}.
  */
 public final class SharedObjectStorage implements ObjectStorage {
     private static final Logger LOG = LoggerFactory.getLogger(SharedObjectStorage.class);
@@ -38,16 +39,18 @@ public final class SharedObjectStorage implements ObjectStorage {
 
     private record Verdict(Expected expected, boolean isConfirmed, boolean lacksMarker, String problem) {}
 
-    /** Ends a task before it has begun. */
+    /** Ends a task before it has changed anything. */
     private static final class NotYetConfirmed extends IOException {}
 
     private final ObjectStorage storage;
     private final int nodeId;
     private final Supplier<Expected> metadata;
+    private final BooleanSupplier isFrozen;
     private final LongSupplier nanoTime;
     private final ObjLongConsumer<Runnable> timer;
     private volatile Verdict verdict;
     private volatile @Nullable ObjectStoreException markError;
+    private volatile @Nullable StoreWitnesses witnesses;
 
     // Guarded by this.
     private Expected latest;
@@ -58,21 +61,29 @@ public final class SharedObjectStorage implements ObjectStorage {
     private @Nullable Expected probed;
     private long probedNanos;
 
-    /** @param timer runs an action after a delay in nanoseconds */
+    /**
+     * @param isFrozen whether {@code object.store.frozen} forbids all changes
+     * @param timer runs an action after a delay in nanoseconds
+     */
     public SharedObjectStorage(
             ObjectStorage storage,
             int nodeId,
-            Supplier<Expected> metadata,
-            LongSupplier nanoTime,
+            Supplier<Expected> metadata, BooleanSupplier isFrozen, LongSupplier nanoTime,
             ObjLongConsumer<Runnable> timer) {
         this.storage = storage;
         this.nodeId = nodeId;
         this.metadata = metadata;
+        this.isFrozen = isFrozen;
         this.nanoTime = nanoTime;
         this.timer = timer;
         latest = metadata.get();
         changedNanos = nanoTime.getAsLong();
         verdict = new Verdict(latest, false, false, "");
+    }
+
+    /** Call it once the broker can reach its peers. */
+    public void connect(StoreWitnesses others) {
+        witnesses = others;
     }
 
     @Override
@@ -98,26 +109,93 @@ public final class SharedObjectStorage implements ObjectStorage {
 
     @Override
     public <T extends @Nullable Object> CompletableFuture<T> submit(Pool pool, Task<T> task) {
+        return read(pool, "", (_, own) -> {
+            if (pool == Pool.UPLOAD) {
+                requireNotFrozen();
+            }
+            if (pool != Pool.READ) {
+                requireConfirmed(((CheckedStore) own).store());
+            }
+            return task.run(own);
+        });
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> read(Pool pool, String sourceUrl, SourceTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        attempt(pool, task, result);
+        attempt(pool, sourceUrl, task, result);
         return result;
     }
 
-    private <T extends @Nullable Object> void attempt(Pool pool, Task<T> task, CompletableFuture<T> result) {
-        Task<T> checked = store -> {
+    private <T extends @Nullable Object> void attempt(
+            Pool pool, String sourceUrl, SourceTask<T> task, CompletableFuture<T> result) {
+        SourceTask<T> checked = (source, store) -> {
             Expected expected = expected();
-            if (pool != Pool.READ && !isConfirmed(expected)) {
-                confirm(store, expected);
-            }
-            return task.run(new CheckedStore(store, () -> requireMarker(store, expected)));
+            var own = new CheckedStore(store, () -> requireMarker(store, expected), () -> {
+                requireNotFrozen();
+                requireConfirmed(store);
+            });
+            return task.run(source.equals(store) ? own : source, own);
         };
-        var _ = storage.submit(pool, checked).whenComplete((value, error) -> {
+        var _ = storage.read(pool, sourceUrl, checked).whenComplete((value, error) -> {
             switch (error) {
                 case null -> result.complete(value);
-                case NotYetConfirmed _ -> timer.accept(() -> attempt(pool, task, result), RETRY_NANOS);
+                case NotYetConfirmed _ -> timer.accept(() -> attempt(pool, sourceUrl, task, result), RETRY_NANOS);
                 default -> result.completeExceptionally(error);
             }
         });
+    }
+
+    private void requireConfirmed(ObjectStore store) throws IOException {
+        Expected expected = expected();
+        if (!isConfirmed(expected)) {
+            confirm(store, expected);
+        }
+    }
+
+    private void requireNotFrozen() throws ObjectStoreException {
+        if (isFrozen.getAsBoolean()) {
+            throw new ObjectStoreException(Kind.MISCONFIGURED, DynamicOptions.FROZEN_MESSAGE);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> requireShared(StoredObject object) {
+        StoreWitnesses others = witnesses;
+        if (others == null) {
+            return CompletableFuture.failedFuture(StorePool.unavailable("the broker is starting"));
+        }
+        return submit(Pool.CONTROL, store -> {
+                    requireNotFrozen();
+                    StoredObjects.requirePresent(store, object);
+                    return object;
+                })
+                .thenCompose(_ -> CompletableFuture.allOf(expected().nodes().stream()
+                        .filter(node -> node != nodeId && !others.isDead().test(node))
+                        .map(node -> requireFound(others, node, object))
+                        .toArray(CompletableFuture[]::new)));
+    }
+
+    private CompletableFuture<Void> requireFound(StoreWitnesses others, int node, StoredObject object) {
+        return others.find().apply(node, object)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(
+                        StorePool.unavailable("node " + node + " has not confirmed that it sees the same object store: "
+                                + ObjectStoreFailures.of(error).message())))
+                .thenCompose(response -> response.getFound()
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(new ObjectStoreException(
+                                Kind.MISCONFIGURED,
+                                "nodes " + nodeId + " and " + node + " see different object stores: " + url() + " has "
+                                        + object.getKey() + ", and " + response.getStoreUrl() + " on node " + node
+                                        + " lacks it; give all nodes the same store")));
+    }
+
+    @Override
+    public void suspect(String key) {
+        StoreWitnesses others = witnesses;
+        if (others != null) {
+            others.suspects().accept(key);
+        }
     }
 
     /**

@@ -22,7 +22,9 @@ import java.util.zip.CRC32C;
 
 /**
  * Writes and reads checksummed objects. The methods block, so call them in a task of {@link ObjectStorage}. They throw
- * {@link ObjectStoreException} of the kind NOT_FOUND for a missing object, and CORRUPT for a damaged one.
+ * an {@link ObjectStoreException} that {@linkplain ObjectStoreException#isDamage is damage} if an object is missing,
+ * corrupt or unreadable. An object that has {@linkplain ObjectKeys#otherCopy two copies} is written to both, and read
+ * from either.
  */
 public final class StoredObjects {
     public static final int MANIFEST_VERSION = 1;
@@ -31,7 +33,13 @@ public final class StoredObjects {
     public static final int MAX_BYTES = 256 << 20;
 
     private static final int MAX_MANIFEST_BYTES = 16 << 20;
-    private static final int CHUNK_BYTES = 4 << 20;
+    
+
+    private static final int MAX_ATTEMPTS = 3;
+
+    private interface Call<T> {
+        T run(String key) throws IOException;
+    }
 
     private StoredObjects() {}
 
@@ -43,100 +51,192 @@ public final class StoredObjects {
     }
 
     public static StoredObject describe(String key, byte[] content) {
+        return reference(key, content.length, checksum(content));
+    }
+
+    public static StoredObject reference(String key, long sizeBytes, int checksum) {
         return StoredObject.newBuilder()
                 .setKey(key)
-                .setSizeBytes(content.length)
-                .setChecksum(checksum(content))
+                .setSizeBytes(sizeBytes)
+                .setChecksum(checksum)
                 .build();
     }
 
-    /**
-     * Uploads an object and reads it back. An intact object is not overwritten, because some servers lose it if the
-     * upload is interrupted.
-     */
+    /** Returns the object and, if it has one, its second copy. */
+    public static List<StoredObject> copies(StoredObject object) {
+        return ObjectKeys.otherCopy(object.getKey())
+                .map(key -> List.of(object, object.toBuilder().setKey(key).build()))
+                .orElse(List.of(object));
+    }
+
+    /** Uploads an object and reads it back. */
     public static StoredObject write(ObjectStore store, String key, byte[] content) throws IOException {
         if (content.length > MAX_BYTES) {
             throw new IOException("the object " + key + " exceeds the limit of " + MAX_BYTES + " bytes");
         }
         StoredObject object = describe(key, content);
-        if (!isIntact(store, object)) {
-            store.put(key, content);
-            verify(store, object);
+        for (StoredObject copy : copies(object)) {
+            write(store, copy, () -> new ByteArrayInputStream(content));
         }
         return object;
     }
 
+    /**
+     * Uploads one copy of any size, and reads it back. An intact object is not overwritten, because some servers lose
+     * it if the upload is interrupted.
+     */
+    public static void write(ObjectStore store, StoredObject object, ObjectStore.Content content) throws IOException {
+        if (!isIntact(store, object)) {
+            store.put(object.getKey(), object.getSizeBytes(), content);
+            verify(store, object);
+        }
+    }
+
     public static byte[] read(ObjectStore store, StoredObject object) throws IOException {
         requireValid(object, MAX_BYTES);
-        byte[] content = store.get(object.getKey(), 0, (int) object.getSizeBytes() + 1);
-        if (content.length != object.getSizeBytes() || checksum(content) != object.getChecksum()) {
-            throw damaged(object.getKey());
-        }
-        return content;
+        return fromEitherCopy(object.getKey(), key -> {
+            byte[] content = get(store, key, 0, (int) object.getSizeBytes() + 1);
+            if (content.length != object.getSizeBytes() || checksum(content) != object.getChecksum()) {
+                throw damaged(key);
+            }
+            return content;
+        });
     }
 
     public static <T> T read(ObjectStore store, StoredObject object, Parser<T> parser) throws IOException {
         return parse(object.getKey(), read(store, object), parser);
     }
 
-    /** Reads an object of any size in parts, and checks its size and checksum. */
-    public static void verify(ObjectStore store, StoredObject object) throws IOException {
+    private static <T> T fromEitherCopy(String key, Call<T> read) throws IOException {
+        try {
+            return read.run(key);
+        } catch (ObjectStoreException first) {
+            Optional<String> other = ObjectKeys.otherCopy(key);
+            if (!first.isDamage() || other.isEmpty()) {
+                throw first;
+            }
+            try {
+                return read.run(other.get());
+            } catch (ObjectStoreException second) {
+                throw second.kind() == Kind.NOT_FOUND || second.kind() == Kind.CORRUPT ? first : second;
+            }
+        }
+    }
+
+    /** Like {@link ObjectStore#get}, but tells an unreadable object from a failed store. */
+    public static byte[] get(ObjectStore store, String key, long position, int length) throws IOException {
+        return persistently(store, key, _ -> store.get(key, position, length));
+    }
+
+    /**
+     * MinIO 2025-01-20 responds to HEAD with 200 for an object whose data has rotted, and to GET with 503 or a body
+     * that ends early. Only a request for another key shows that the store as a whole works.
+     */
+    private static <T> T persistently(ObjectStore store, String key, Call<T> call) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return call.run(key);
+            } catch (ObjectStoreException e) {
+                if (e.isDamage()) {
+                    throw e;
+                }
+                var _ = store.head(ObjectKeys.CLUSTERS + "probe");
+                if (attempt == MAX_ATTEMPTS) {
+                    throw new ObjectStoreException(
+                            Kind.UNREADABLE, "the object " + key + " cannot be read (" + e.getMessage() + ")", e);
+                }
+            }
+        }
+    }
+
+    /** Checks that one copy exists with its size. */
+    public static void requirePresent(ObjectStore store, StoredObject object) throws IOException {
         requireValid(object, Long.MAX_VALUE);
-        if (!matches(store, object)) {
+        OptionalLong size = persistently(store, object.getKey(), store::head);
+        if (size.orElseThrow(() -> ObjectStoreException.notFound(object.getKey())) != object.getSizeBytes()) {
             throw damaged(object.getKey());
         }
     }
 
-    /** Like {@link #verify}, but returns false for a missing or damaged object. */
-    public static boolean isIntact(ObjectStore store, StoredObject object) throws IOException {
-        return store.head(object.getKey()).orElse(-1) == object.getSizeBytes() && matches(store, object);
+    /** Reads one copy of any size in parts, and checks its size and checksum. */
+    public static void verify(ObjectStore store, StoredObject object) throws IOException {
+        requireValid(object, Long.MAX_VALUE);
+        open(store, object).transferTo(OutputStream.nullOutputStream());
     }
 
-    private static boolean matches(ObjectStore store, StoredObject object) throws IOException {
-        CRC32C crc = new CRC32C();
-        long position = 0;
-        byte[] part;
-        do {
-            part = store.get(object.getKey(), position, CHUNK_BYTES);
-            crc.update(part);
-            position += part.length;
-        } while (part.length == CHUNK_BYTES && position <= object.getSizeBytes());
-        return position == object.getSizeBytes() && (int) crc.getValue() == object.getChecksum();
+    /** Like {@link #verify}, but returns false for a damaged object. */
+    public static boolean isIntact(ObjectStore store, StoredObject object) throws IOException {
+        return damage(store, object, /* reads= */ true).isEmpty();
+    }
+
+    /**
+     * Returns what is wrong with one copy.
+     *
+     * @param reads false to check only that it exists with its size
+     */
+    public static Optional<String> damage(ObjectStore store, StoredObject object, boolean reads) throws IOException {
+        try {
+            requirePresent(store, object);
+            if (reads) {
+                verify(store, object);
+            }
+            return Optional.empty();
+        } catch (ObjectStoreException e) {
+            if (!e.isDamage()) {
+                throw e;
+            }
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Streams one copy, which needs no closing. The stream fails before its last part if the object is damaged. */
+    public static InputStream open(ObjectStore store, StoredObject object) {
+        return new ObjectStream(store, object);
+    }
+
+    /** Reads and verifies the records of a tiered segment. */
+    public static ScannedSegment scan(ObjectStore store, StoredObject segment, Consumer<Entry> visitor)
+            throws IOException {
+        try {
+            return ScannedSegment.of(open(store, segment), segment.getSizeBytes(), visitor);
+        } catch (CorruptEntryException e) {
+            throw new ObjectStoreException(
+                    Kind.CORRUPT, "the object " + segment.getKey() + " is corrupt (" + e.getMessage() + ")", e);
+        }
     }
 
     /** Returns all pages of a listing, sorted by key. */
     public static List<ObjectStore.Listed> list(ObjectStore store, String prefix) throws IOException {
-        List<ObjectStore.Listed> objects = new ArrayList<>();
-        String token = "";
-        do {
-            ObjectStore.Page page = store.list(prefix, token);
-            objects.addAll(page.objects());
-            token = page.nextToken();
-        } while (!token.isEmpty());
-        objects.sort(Comparator.comparing(ObjectStore.Listed::key));
-        return objects;
+        Map<String, ObjectStore.Listed> objects = new TreeMap<>();
+        for (var pages = new ListingPages(prefix); pages.hasNext(); ) {
+            pages.next(store).forEach(object -> objects.put(object.key(), object));
+        }
+        return List.copyOf(objects.values());
     }
 
-    /** Writes the message with the current format version, followed by its CRC32C. */
-    public static void writeManifest(ObjectStore store, String key, BackupManifest manifest) throws IOException {
+    /** Returns the message with the current format version, followed by its CRC32C. */
+    public static byte[] encode(BackupManifest manifest) {
         byte[] message =
                 manifest.toBuilder().setFormatVersion(MANIFEST_VERSION).build().toByteArray();
-        write(
-                store,
-                key,
-                ByteBuffer.allocate(message.length + Integer.BYTES)
-                        .put(message)
-                        .putInt(checksum(message))
-                        .array());
+        return ByteBuffer.allocate(message.length + Integer.BYTES)
+                .put(message)
+                .putInt(checksum(message))
+                .array();
+    }
+
+    public static void writeManifest(ObjectStore store, String key, BackupManifest manifest) throws IOException {
+        write(store, key, encode(manifest));
     }
 
     public static BackupManifest readManifest(ObjectStore store, String key) throws IOException {
-        byte[] content = store.get(key, 0, MAX_MANIFEST_BYTES);
-        byte[] message = Arrays.copyOf(content, Math.max(0, content.length - Integer.BYTES));
-        if (message.length == 0 || ByteBuffer.wrap(content).getInt(message.length) != checksum(message)) {
-            throw damaged(key);
-        }
-        BackupManifest manifest = parse(key, message, BackupManifest.parser());
+        BackupManifest manifest = fromEitherCopy(key, copy -> {
+            byte[] content = get(store, copy, 0, MAX_MANIFEST_BYTES);
+            byte[] message = Arrays.copyOf(content, Math.max(0, content.length - Integer.BYTES));
+            if (message.length == 0 || ByteBuffer.wrap(content).getInt(message.length) != checksum(message)) {
+                throw damaged(copy);
+            }
+            return parse(copy, message, BackupManifest.parser());
+        });
         if (manifest.getFormatVersion() > MANIFEST_VERSION) {
             throw new ObjectStoreException(
                     Kind.CORRUPT,
@@ -146,12 +246,23 @@ public final class StoredObjects {
         return manifest;
     }
 
-    /** Returns the keys of the manifests of all clusters, sorted. */
-    public static List<String> manifestKeys(ObjectStore store) throws IOException {
-        return list(store, ObjectKeys.MANIFESTS).stream()
-                .map(ObjectStore.Listed::key)
-                .filter(key -> key.endsWith(".manifest"))
-                .toList();
+    /**
+     * Returns the key of each manifest that has at least one copy, sorted.
+     *
+     * @param folder a cluster id and a slash, or empty for all clusters
+     */
+    public static List<String> manifestKeys(ObjectStore store, String folder) throws IOException {
+        SortedSet<String> keys = new TreeSet<>();
+        list(store, ObjectKeys.MANIFESTS + folder).forEach(object -> keys.add(object.key()));
+        list(store, ObjectKeys.MANIFEST_COPIES + folder)
+                .forEach(object -> ObjectKeys.otherCopy(object.key()).ifPresent(keys::add));
+        return keys.stream().filter(key -> key.matches("[^/]+/[^/]+/[^/]+\\.manifest")).toList();
+    }
+
+    /** Deletes both copies. */
+    public static void deleteManifest(ObjectStore store, String key) throws IOException {
+        store.delete(ObjectKeys.otherCopy(key).orElseThrow());
+        store.delete(key);
     }
 
     /** Visits every object that a backup needs, except its manifest. Makes one request per partition. */
@@ -188,7 +299,7 @@ public final class StoredObjects {
         }
     }
 
-    private static ObjectStoreException damaged(String key) {
+    static ObjectStoreException damaged(String key) {
         return new ObjectStoreException(Kind.CORRUPT, "the object " + key + " has a wrong size or checksum");
     }
 }

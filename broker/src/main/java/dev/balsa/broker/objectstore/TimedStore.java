@@ -17,40 +17,54 @@ final class TimedStore implements ObjectStore {
     }
 
     private final ObjectStore store;
+    private final Watch watch;
     private final StoreCounters counters;
     private final LongSupplier nanoTime;
     private final Duration timeout;
-    private volatile boolean isCalling;
-    private volatile long deadlineNanos;
-    private volatile @Nullable ObjectStoreException abandoned;
+    /** The state that the views of one task share. */
+    private static final class Watch {
+        volatile boolean isCalling;
+        volatile long deadlineNanos;
+        volatile @Nullable ObjectStoreException abandoned;
+    }
 
     TimedStore(ObjectStore store, StoreCounters counters, LongSupplier nanoTime, Duration timeout) {
+        this(store, new Watch(), counters, nanoTime, timeout);
+    }
+
+    private TimedStore(ObjectStore store, Watch watch, StoreCounters counters, LongSupplier nanoTime, Duration timeout) {
+        this.watch = watch;
         this.store = store;
         this.counters = counters;
         this.nanoTime = nanoTime;
         this.timeout = timeout;
     }
 
+    /** Returns the same task's view of another store, whose failures say nothing about this one. */
+    TimedStore alongside(ObjectStore other) {
+        return new TimedStore(other, watch, new StoreCounters(), nanoTime, timeout);
+    }
+
     boolean isOverdue() {
-        return !isAbandoned() && isCalling && nanoTime.getAsLong() - deadlineNanos > 0;
+        return !isAbandoned() && watch.isCalling && nanoTime.getAsLong() - watch.deadlineNanos > 0;
     }
 
     boolean isCalling() {
-        return isCalling;
+        return watch.isCalling;
     }
 
     /** Keeps the last call and its deadline in effect; see {@link SuspendedCall}. */
     void suspend() {
-        isCalling = true;
+ watch.isCalling = true;
     }
 
     boolean isAbandoned() {
-        return abandoned != null;
+        return watch.abandoned != null;
     }
 
     /** Fails the current call when it returns, and all later ones. */
     void abandon(ObjectStoreException cause) {
-        abandoned = cause;
+ watch.abandoned = cause;
     }
 
     @Override
@@ -98,7 +112,9 @@ final class TimedStore implements ObjectStore {
     private <T> T call(long bytes, Call<T> call) throws IOException {
         extendDeadline(bytes);
         counters.requests.increment();
-        isCalling = true;
+ // An upload may read its content from the other store.
+ boolean wasCalling = watch.isCalling;
+ watch.isCalling = true;
         try {
             T result = call.run();
             requireWanted();
@@ -110,18 +126,18 @@ final class TimedStore implements ObjectStore {
             }
             throw e;
         } finally {
-            isCalling = false;
+ watch.isCalling = wasCalling;
         }
     }
 
     private void extendDeadline(long bytes) throws ObjectStoreException {
         requireWanted();
-        deadlineNanos =
+ watch.deadlineNanos =
                 nanoTime.getAsLong() + ObjectStore.timeoutFor(bytes, timeout).toNanos();
     }
 
     private void requireWanted() throws ObjectStoreException {
-        ObjectStoreException cause = abandoned;
+        ObjectStoreException cause = watch.abandoned;
         if (cause != null) {
             throw new ObjectStoreException(cause.kind(), String.valueOf(cause.getMessage()));
         }

@@ -33,10 +33,12 @@ public record PartitionCapture(
     /**
      * Does no I/O. Event loop only.
      *
+     * @param isTiered whether the backup's options keep remote segments. If not, a restored partition would delete all
+     *     records that it has only there, so the capture takes those that are still local from the log.
      * @throws FailureException if this replica lacks records
      */
     static PartitionCapture of(
-            PartitionLog log, CommittedProducers producers, int term, ReadPath reads, SavedQueues queues)
+            PartitionLog log, CommittedProducers producers, int term, ReadPath reads, SavedQueues queues, boolean isTiered)
             throws FailureException {
         long endOffset = reads.highWatermark();
         // The segments, and with them the log start, can be ahead of the applied entries.
@@ -57,7 +59,12 @@ public record PartitionCapture(
                     .toException();
         }
         producers.onCompacted(log.compacted().endOffset());
-        CapturedState state = CapturedState.of(producers, startOffset, queues);
+        RemoteSegments remote = producers.remote();
+        long localOffset = Math.max(remote.localStartOffset(), reads.offsetOf(LogBoundary.LOCAL_START));
+        int onlyRemote = localOffset <= startOffset ? 0 : remote.before(localOffset - 1).size() + 1;
+        List<RemoteSegment> segments =
+                isTiered ? remote.segments() : remote.segments().stream().limit(onlyRemote).toList();
+        CapturedState state = CapturedState.of(producers, RemoteSegments.of(segments, startOffset), queues);
         LogPin pin = log.pin(Math.max(startOffset, state.remote().endOffset()));
         return new PartitionCapture(
                 log,

@@ -371,12 +371,16 @@ public final class PartitionReplica implements TransactionParticipant {
         return result;
     }
 
-    /** Captures the partition after a {@linkplain #awaitBarrier barrier}. */
-    public CompletableFuture<PartitionCapture> capture(SavedQueues queues, long deadlineNanos) {
+    /**
+     * Captures the partition after a {@linkplain #awaitBarrier barrier}.
+     *
+     * @param isTiered as {@link PartitionCapture#of}
+     */
+    public CompletableFuture<PartitionCapture> capture(SavedQueues queues, boolean isTiered, long deadlineNanos) {
         CompletableFuture<PartitionCapture> captured = new CompletableFuture<>();
         Runnable capture = () -> {
             try {
-                captured.complete(PartitionCapture.of(log, producers, leadership.term(), reads, queues));
+                captured.complete(PartitionCapture.of(log, producers, leadership.term(), reads, queues, isTiered));
             } catch (FailureException e) {
                 captured.completeExceptionally(e);
             }
@@ -468,6 +472,21 @@ public final class PartitionReplica implements TransactionParticipant {
      */
     public String corruptObject() {
         return tiering.lostState().orElseGet(() -> reads.corruptObject(view.logStartOffset()));
+    }
+
+    /** As {@link ReadPath#failingRemoteRead}. */
+    public String failingRemoteRead() {
+        return reads.failingRemoteRead(view.logStartOffset());
+    }
+
+    /** As {@link ReplicaTiering#listing}. Never completes if the replica stops first. */
+    public CompletableFuture<Optional<RemoteListing>> listRemoteSegments() {
+        return CompletableFuture.supplyAsync(tiering::listing, group::execute);
+    }
+
+    /** As {@link ReplicaTiering#replace}. */
+    public void replaceRemoteSegment(long nextOffset) {
+        group.execute(() -> tiering.replace(nextOffset));
     }
 
     /** As {@link LostQueueState#problem}. */

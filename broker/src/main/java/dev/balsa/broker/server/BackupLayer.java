@@ -34,7 +34,7 @@ record BackupLayer(
         BackupParticipant participant,
         JobSupervisor jobs,
         BackupScheduler scheduler,
-        GarbageCollector collector) {
+        GarbageCollector collector, StoreScrubber scrubber) {
     static BackupLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -50,11 +50,20 @@ record BackupLayer(
                 machines.replicas, captures, machines.coordinators, machines.transactions);
         BackupParticipant participant = context.resources()
                 .add("backup captures", new BackupParticipant(sources, context.objects(), thread, context.clock()));
+        var storeAgent = new StoreAgent(
+                context.objects(), machines.replicas, context.storage().logs(), machines.controller, thread, context.clock());
+        var storePeers = new StoreClient(
+                context.identity(),
+                storeAgent,
+                control.peerChannels,
+                Duration.ofMillis(context.settings().config().get(BrokerKeys.OBJECT_STORE_TIMEOUT_MS)),
+                control::isDead,
+                () -> control.leaders.leader(RaftGroupId.METADATA).leaderId());
         var dependencies = new BackupDependencies(
                 machines.controller,
                 metadata,
                 control.leaders,
-                new BackupClient(context.brokerId(), participant, control.peerChannels),
+                new BackupClient(context.brokerId(), participant, control.peerChannels), storePeers,
                 context.objects(),
                 context.settings().config(),
                 thread,
@@ -64,26 +73,30 @@ record BackupLayer(
         var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
         var collector = new GarbageCollector(dependencies, logStarts);
         control.collectorFailure = collector::failure;
+        var suspects = new Suspects(dependencies);
+        var scrubber = new StoreScrubber(dependencies, suspects);
+        control.scrubFailure = scrubber::failure;
+        if (context.objects() instanceof SharedObjectStorage shared) {
+            shared.connect(new StoreWitnesses(storePeers::isDead, storePeers::find, suspects::add));
+        }
         var agent = new RestoreAgent(
                 metadata,
                 machines.replicas,
                 machines::restores,
                 machines.coordinators,
-                machines.transactions,
-                context.clock());
-        Restores restores = restorer(context, replication, control, agent, thread);
+                machines.transactions, context.storage().logs(), context.clock());
+ Restores restores = restorer(context, replication, control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
         return new BackupLayer(
-                new BackupApi(new BackupRequests(dependencies, controller, jobs, restores), access),
+                new BackupApi(new BackupRequests(dependencies, controller, jobs, restores, scrubber, suspects), access),
                 List.of(
-                        logStarts,
-                        new BackupPeerService(context.identity(), participant),
+                        logStarts, new StorePeerService(context.identity(), storeAgent), new BackupPeerService(context.identity(), participant),
                         new RestorePeerService(context.identity(), agent)),
                 participant,
                 jobs,
                 new BackupScheduler(dependencies),
-                collector);
-    }
+                collector, scrubber);
+ }
 
     private static Restores restorer(
             BrokerContext context,
@@ -114,5 +127,6 @@ record BackupLayer(
         jobs.tick();
         scheduler.tick();
         collector.tick();
+ scrubber.tick();
     }
 }

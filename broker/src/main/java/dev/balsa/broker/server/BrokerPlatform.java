@@ -55,6 +55,11 @@ public interface BrokerPlatform {
         return Optional.empty();
     }
 
+    /** Opens another store to read backups from. Called only if the platform supplies the {@link #objectStore}. */
+    default ObjectStore sourceStore(String url) throws IOException {
+        throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "there is no object store " + url);
+    }
+
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();
 

@@ -79,8 +79,10 @@ final class ControlPlane {
     final CallerVerification callers;
     private final GrpcPeerTransport transport;
 
-    /** The garbage collector is assembled later. */
-    volatile Supplier<String> collectorFailure = () -> "";
+    /** The garbage collector and the scrub are assembled later. */
+ volatile Supplier<String> collectorFailure = () -> "";
+
+ volatile Supplier<String> scrubFailure = () -> "";
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
@@ -204,7 +206,7 @@ final class ControlPlane {
                 machines.replicas,
                 context.settings().config(),
                 context.clusterClock(),
-                () -> collectorFailure.get());
+                () -> collectorFailure.get(), () -> scrubFailure.get());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,
@@ -274,7 +276,7 @@ final class ControlPlane {
      * Requires two witnesses: a broker that only this one or only the controller cannot reach may still serve
      * clients.
      */
-    private boolean isDead(int brokerId) {
+    boolean isDead(int brokerId) {
         return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
     }
 }

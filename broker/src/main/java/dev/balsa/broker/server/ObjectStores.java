@@ -44,30 +44,32 @@ final class ObjectStores {
         ObjectKeys keys = new ObjectKeys(storage.identity().clusterId());
         int brokerId = storage.identity().brokerId();
         String url = config.get(BrokerKeys.OBJECT_STORE_URL);
-        ObjectStore supplied = dependencies.platform().objectStore().orElse(null);
-        if (supplied == null && url.isEmpty()) {
-            objects = new NoObjectStorage(keys, brokerId);
-            registrar = null;
-            return;
-        }
+        BrokerPlatform platform = dependencies.platform();
+        Optional<ObjectStore> supplied = platform.objectStore();
         Duration timeout = Duration.ofMillis(config.get(BrokerKeys.OBJECT_STORE_TIMEOUT_MS));
         MonotonicClock clock = dependencies.clock();
+        SourceStores.Opener opener = other -> open(URI.create(other), timeout, config, dependencies);
         var pooled = new PooledObjectStorage(
-                supplied == null ? open(URI.create(url), timeout, config, dependencies) : supplied,
-                url.isEmpty() ? "memory:" : url,
+                supplied.isPresent() ? supplied.get() : url.isEmpty() ? new AbsentStore(brokerId) : opener.open(url),
+                new SourceStores(other -> supplied.isPresent() ? platform.sourceStore(other) : opener.open(other)),
+                supplied.isPresent() && url.isEmpty() ? "memory:" : url,
                 keys,
                 timeout,
-                dependencies.platform()::workers,
+                platform::workers,
                 clock::nanos,
                 threads::scheduleUnlessStopped);
         resources.add("object store", pooled);
+        if (pooled.url().isEmpty()) {
+            objects = pooled;
+            registrar = null;
+            return;
+        }
         List<Integer> initialControllers =
                 storage.controllers().stream().map(ControllerVoter::brokerId).toList();
         var shared = new SharedObjectStorage(
                 pooled,
                 brokerId,
-                () -> expected(metadata.image(), initialControllers),
-                clock::nanos,
+                () -> expected(metadata.image(), initialControllers), () -> metadata.image().isStoreFrozen(), clock::nanos,
                 threads::scheduleUnlessStopped);
         objects = shared;
         registrar = new StoreRegistrar(shared, clock, dependencies.ids());
@@ -109,6 +111,6 @@ final class ObjectStores {
                         timeout.plus(timeout.dividedBy(4))));
             }
         }
-        throw new IOException("object.store.url is " + url + ", which needs balsa-s3 on the class path");
+        throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the object store " + url + " needs balsa-s3 on the class path");
     }
 }

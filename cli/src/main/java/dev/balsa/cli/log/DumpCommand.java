@@ -263,7 +263,7 @@ final class DumpCommand implements Callable<Integer> {
     }
 
     private void records(Replica replica, StoredEntry entry) throws IOException {
-        if (entry.header().kind() != EntryKind.DATA || terminal.hasOutputFailed()) {
+        if (entry.header().kind() != EntryKind.DATA || entry.header().isGap() || terminal.hasOutputFailed()) {
             return;
         }
         try {

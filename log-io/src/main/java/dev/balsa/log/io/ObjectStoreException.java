@@ -15,7 +15,9 @@ public final class ObjectStoreException extends IOException {
         /** The store works and lacks the object. */
         NOT_FOUND,
         /** The object has a wrong size or checksum. */
-        CORRUPT
+        CORRUPT,
+        /** The store keeps failing the requests for one object, and serves others. The object may be corrupt. */
+        UNREADABLE
     }
 
     private final Kind kind;
@@ -38,6 +40,11 @@ public final class ObjectStoreException extends IOException {
                 Kind.UNAVAILABLE,
                 "the object store " + url + " did not respond within " + timeout.toMillis()
                         + " ms; check the store, or raise object.store.timeout.ms");
+    }
+
+    /** Whether the fault concerns one object, and not the store. */
+    public boolean isDamage() {
+        return kind != Kind.UNAVAILABLE && kind != Kind.MISCONFIGURED;
     }
 
     public Kind kind() {

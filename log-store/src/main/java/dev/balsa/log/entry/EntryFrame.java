@@ -113,6 +113,18 @@ public final class EntryFrame {
         return new Entry(index, term, EntryKind.DATA, frame, null);
     }
 
+    /** Encodes a data entry whose batch has no records, and stands for {@code count} offsets whose records are lost. */
+    public static Entry gap(long index, int term, long baseOffset, int count, long appendTimeMs) {
+        ByteBuffer batch = ByteBuffer.allocate(BATCH_HEADER_BYTES)
+                .putInt(BATCH_LENGTH_AT, BATCH_HEADER_BYTES - BATCH_LENGTH_EXCLUDES)
+                .put(BATCH_MAGIC_AT, BATCH_MAGIC)
+                .putInt(BATCH_LAST_OFFSET_DELTA_AT, count - 1);
+        // The timestamps and the producer's id, epoch and sequence are all -1.
+        Arrays.fill(batch.array(), BATCH_LAST_OFFSET_DELTA_AT + Integer.BYTES, BATCH_RECORD_COUNT_AT, (byte) -1);
+        batch.putInt(BATCH_CRC_AT, checksum(batch, BATCH_CRC_FROM, BATCH_HEADER_BYTES - BATCH_CRC_FROM));
+        return data(index, term, baseOffset, count, appendTimeMs, NO_TIMESTAMP, batch);
+    }
+
     /**
      * Encodes a control entry; {@code nextOffset} is the offset the next record will get.
      *
@@ -291,7 +303,7 @@ public final class EntryFrame {
         int claimed = header.recordCount();
         int records = bytes.getInt(at + BATCH_RECORD_COUNT_AT);
         int lastOffsetDelta = bytes.getInt(at + BATCH_LAST_OFFSET_DELTA_AT);
-        if (records < minRecords || records > claimed || lastOffsetDelta != claimed - 1) {
+        if ((header.isGap() ? records != 0 : records < minRecords) || records > claimed || lastOffsetDelta != claimed - 1) {
             return "has " + records + " records up to offset delta " + lastOffsetDelta + ", its entry's header claims "
                     + claimed;
         }

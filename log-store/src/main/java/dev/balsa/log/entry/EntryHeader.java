@@ -77,6 +77,11 @@ public record EntryHeader(
         return baseOffset + recordCount;
     }
 
+    /** Whether it is a {@linkplain EntryFrame#gap gap}, which readers skip. */
+    public boolean isGap() {
+        return kind == EntryKind.DATA && lengthBytes == EntryFrame.HEADER_BYTES + EntryFrame.BATCH_HEADER_BYTES;
+    }
+
     void checkRanges() throws CorruptEntryException {
         boolean data = kind == EntryKind.DATA;
         int minBytes = EntryFrame.HEADER_BYTES + (data ? EntryFrame.BATCH_HEADER_BYTES : 0);

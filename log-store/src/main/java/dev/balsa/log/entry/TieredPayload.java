@@ -42,6 +42,16 @@ public sealed interface TieredPayload {
         }
     }
 
+    /** The partition forgets the remote segments that end after an offset, so that they are uploaded again. */
+    record Dropped(long offset) implements TieredPayload {
+        private static final byte TYPE = 4;
+
+        @Override
+        public byte[] encode() {
+            return ByteBuffer.allocate(1 + Long.BYTES).put(TYPE).putLong(offset).array();
+        }
+    }
+
     /** The partition forgets its remote segments. */
     record Disabled() implements TieredPayload {
         private static final byte TYPE = 3;
@@ -64,6 +74,9 @@ public sealed interface TieredPayload {
         }
         if (type == Released.TYPE && in.remaining() == Long.BYTES) {
             return new Released(in.getLong());
+        }
+        if (type == Dropped.TYPE && in.remaining() == Long.BYTES) {
+            return new Dropped(in.getLong());
         }
         return type == Disabled.TYPE && !in.hasRemaining() ? new Disabled() : null;
     }

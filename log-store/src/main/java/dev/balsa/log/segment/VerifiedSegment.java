@@ -25,30 +25,15 @@ final class VerifiedSegment implements SegmentFiles {
         this.path = segment.path();
         // Before the scan, which then vouches for these bytes. The summary's checksum may stem from a corrupt file.
         int checksum = FileChecksum.of(directory, path, segment.endPosition());
-        SegmentStats stats = new SegmentStats(segment.header(), directory.settings.indexIntervalBytes());
+        SegmentStats stats = new SegmentStats(segment.header(), DetachedSegment.INDEX_INTERVAL_BYTES);
         List<CorruptRange> corruption =
                 SegmentScrub.locate(directory, segment, stats, segment.summary().end(segment.number()));
         if (!corruption.isEmpty()) {
             throw new CorruptEntryException(path, corruption.getFirst().position(), "the segment awaits its repair");
         }
-        SegmentSummary summary = stats.summary().withFile(segment.endPosition(), checksum);
-        ByteBuffer encoded = new IndexFile(summary, stats.index()).encode();
-        this.index = new byte[encoded.remaining()];
-        encoded.get(index);
-        CRC32C indexChecksum = new CRC32C();
-        indexChecksum.update(index);
-        this.description = new RemoteSegment(
-                new SegmentExtent(
-                        summary.header().baseOffset(),
-                        summary.nextOffset(),
-                        summary.logBytes(),
-                        summary.firstAppendTimeMs(),
-                        summary.lastAppendTimeMs(),
-                        summary.shareBytes()),
-                checksum,
-                index.length,
-                (int) indexChecksum.getValue(),
-                summary.maxTimestampMs());
+        ScannedSegment scanned = DetachedSegment.describe(stats, segment.endPosition(), checksum);
+        this.index = scanned.indexBytes();
+        this.description = scanned.description();
     }
 
     @Override

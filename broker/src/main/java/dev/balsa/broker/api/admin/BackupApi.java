@@ -31,14 +31,19 @@ import java.util.regex.Pattern;
 public final class BackupApi {
     private static final Pattern BACKUP_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,63}");
     private static final int MAX_REQUEST_ID_CHARS = 64;
+ private static final int MAX_URL_CHARS = 1_024;
 
     /** Executes valid requests. Thread-safe and non-blocking. */
     public interface Operations {
         CompletableFuture<BackupJob> create(RequestContext context, CreateBackupRequest request);
 
-        CompletableFuture<ListBackupsResponse> list();
+        CompletableFuture<ListBackupsResponse> list(String sourceUrl);
 
-        CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request);
+ CompletableFuture<DescribeBackupResponse> describe(DescribeBackupRequest request);
+
+ CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick);
+
+        CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request);
 
         CompletableFuture<Void> delete(RequestContext context, String backupId);
 
@@ -67,14 +72,32 @@ public final class BackupApi {
         });
     }
 
-    public CompletableFuture<ListBackupsResponse> list(RequestContext context) {
-        return access.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, operations::list);
+    public CompletableFuture<ListBackupsResponse> list(RequestContext context, ListBackupsRequest request) {
+        // Another store is read with the broker's own rights.
+        AclOperation operation = request.getSourceUrl().isEmpty() ? AclOperation.DESCRIBE : AclOperation.ALTER;
+        return access.ifAllowed(context, operation, Resource.CLUSTER, () -> {
+            checkSourceUrl(request.getSourceUrl());
+            return operations.list(request.getSourceUrl());
+        });
+    }
+
+    public CompletableFuture<DescribeBackupResponse> describe(RequestContext context, DescribeBackupRequest request) {
+        return access.ifAllowed(context, AclOperation.ALTER, Resource.CLUSTER, () -> {
+            checkBackupId(request.getBackupId());
+            checkSourceUrl(request.getSourceUrl());
+            return operations.describe(request);
+        });
+    }
+
+    public CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, ScrubStoreRequest request) {
+        return audited(context, "ScrubStore", () -> operations.scrub(context, request.getQuick()));
     }
 
     public CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request) {
         return access.ifAllowed(context, AclOperation.ALTER, Resource.CLUSTER, () -> {
             checkBackupId(request.getBackupId());
-            return operations.verify(context, request);
+            checkSourceUrl(request.getSourceUrl());
+ return operations.verify(request);
         });
     }
 
@@ -93,7 +116,8 @@ public final class BackupApi {
         return audited(context, action.strip(), () -> {
             checkBackupId(request.getBackupId());
             checkRequestId(request.getRequestId());
-            // The request goes into the metadata log, so its size must be bounded.
+ checkSourceUrl(request.getSourceUrl());
+ // The request goes into the metadata log, so its size must be bounded.
             RestoreBackupRequest known = request.toBuilder()
                     .setUnknownFields(UnknownFieldSet.getDefaultInstance())
                     .build();
@@ -121,6 +145,15 @@ public final class BackupApi {
         if (!BACKUP_ID.matcher(backupId).matches()) {
             throw Failures.invalid(TopicName.quoted(backupId) + " is not a backup id; see `balsa backup list`")
                     .toException();
+        }
+    }
+
+    private static void checkSourceUrl(String url) throws FailureException {
+        Failures.checkRange("the length of source_url", url.length(), 0, MAX_URL_CHARS);
+        try {
+            var _ = StoreUrls.store(url);
+        } catch (IllegalArgumentException e) {
+            throw Failures.invalid("the store to read from is invalid: " + e.getMessage() + "; use file:/PATH or s3://BUCKET/PREFIX").toException();
         }
     }
 

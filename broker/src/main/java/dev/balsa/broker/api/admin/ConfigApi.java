@@ -142,11 +142,26 @@ public final class ConfigApi {
                                 Resource.topic(change.value().strip()));
             }
         }
-        var command =
-                new ControllerCommand.AlterConfigs(scope, changes, request.getReplace(), request.getValidateOnly());
+        Access access = accessControl.of(context);
+        var command = new ControllerCommand.Conditional(
+                image -> {
+                    if (scope.equals(ConfigScope.CLUSTER)
+                            && changesBackups(image.configs(scope), changes, request.getReplace())) {
+                        access.require(AclOperation.ALTER, Resource.CLUSTER);
+                    }
+                },
+                new ControllerCommand.AlterConfigs(scope, changes, request.getReplace(), request.getValidateOnly()));
         return controller
                 .submit(context, command, context.timeoutNanos())
                 .thenCompose(_ -> propagation.await(context.timeoutNanos()));
+    }
+
+    /** Kafka's AlterConfigs replaces all options, so a tool has to repeat the values that it does not change. */
+    private static boolean changesBackups(Map<String, String> current, List<ConfigChange> changes, boolean replaces) {
+        Map<String, String> after = new HashMap<>(replaces ? Map.of() : current);
+        changes.forEach(change -> after.compute(
+                change.name(), (_, _) -> change.operation() == ConfigChange.Operation.DELETE ? null : change.value()));
+        return DynamicOptions.OF_BACKUPS.stream().anyMatch(name -> !Objects.equals(current.get(name), after.get(name)));
     }
 
     /** Checks a change against the configuration file. The controller validates the rest. */
@@ -161,8 +176,7 @@ public final class ConfigApi {
             if (option != null
                     && option.hasEffect()
                     && (name.startsWith(GroupOptions.BROKER_PREFIX)
-                            || name.startsWith("backup.")
-                            || option.equals(DynamicOptions.STORE_TAKEOVER))
+                            || DynamicOptions.OF_BACKUPS.contains(name))
                     && !scope.equals(ConfigScope.CLUSTER)) {
                 throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
                         .toException();

@@ -16,15 +16,20 @@ public record BackupHealth(BackupState state) {
     /** Keeps a short interval from being missed by every failover. */
     private static final long GRACE_MS = Duration.ofMinutes(5).toMillis();
 
-    /** Describes a failed restore of the cluster, a failed backup or a damaged one, with the remedy. */
+    /** Describes a failed restore of the cluster or a failed backup, with the remedy. */
     public Optional<String> failure() {
-        return failedRestore().or(this::failedBackup).or(this::damage);
+        return failedRestore().or(this::failedBackup);
+    }
+
+    /** Returns the number of backups that cannot be restored in full. */
+    public long damagedBackups() {
+        return state.backups().stream().filter(state::isDamaged).count();
     }
 
     /** The cluster serves clients again, but without the data that they expect. */
     private Optional<String> failedRestore() {
         return state.jobs().stream()
-                .filter(job -> !job.getScheduled())
+                .filter(job -> !job.getScheduled() && !job.getRestore().getDryRun())
                 .map(StoredBackupJob::getJob)
                 .findFirst()
                 .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER)
@@ -42,13 +47,7 @@ public record BackupHealth(BackupState state) {
                         + "); correct the cause and run `balsa backup create`");
     }
 
-    private Optional<String> damage() {
-        return state.damaged().stream()
-                .findFirst()
-                .map(object -> "a backup has failed its verification: " + object.getKey() + " is missing or corrupt; "
-                        + (ObjectKeys.isBackupData(object.getKey()) ? "" : "put it back or delete its records, and ")
-                        + "run `balsa backup create`");
-    }
+    
 
     private static boolean isCancelled(BackupJob job) {
         return job.getError().startsWith("cancelled");

@@ -63,14 +63,18 @@ public record BrokerReport(
      * @param corruptReplicas the replicas whose reads have met a missing or corrupt object
      * @param corruptObject the message of the first of them; empty if there is none
      * @param collectorFailure why the active controller cannot delete unneeded objects; otherwise empty
+     * @param scrubFailure likewise, why it cannot check the objects
+     * @param options those of the store and of backups that it has from its configuration file
      */
     public record Store(
             String failure,
             int corruptReplicas,
             String corruptObject,
             boolean isBackupOverdue,
-            String collectorFailure) {
-        public static final Store NORMAL = new Store("", 0, "", false, "");
+            String collectorFailure,
+            String scrubFailure,
+            Map<String, String> options) {
+        public static final Store NORMAL = new Store("", 0, "", false, "", "", Map.of());
     }
 
     /**

@@ -150,7 +150,7 @@ record ClusterEvidence(
         addLostRecords(problems);
         problems.addReplicas(
                 Stream.concat(Stream.of(controller), inService.stream()).toList());
-        var store = new ObjectStoreFindings(image.backups(), reports, controller.leaderId(), inService);
+        var store = new ObjectStoreFindings(image, reports, controller.leaderId(), inService);
         return new ClusterHealth(
                 image,
                 controller,

@@ -23,11 +23,16 @@ final class ObjectStoreFindings {
 
     /** @param controllerId the active controller, whose options decide the schedule */
     ObjectStoreFindings(
-            BackupState backups,
-            SortedMap<Integer, BrokerReport> reports,
+            MetadataImage image, SortedMap<Integer, BrokerReport> reports,
             int controllerId,
             List<PartitionHealth> partitions) {
+        BackupState backups = image.backups();
         reports.forEach(this::addBroker);
+        addOptions(reports);
+        addScrub(new ScrubFindings(backups));
+        if (image.isStoreFrozen()) {
+            warn(Kind.STORE_FROZEN, DynamicOptions.FROZEN_MESSAGE);
+        }
         addUploads(partitions);
         new BackupHealth(backups).failure().ifPresent(message -> warn(Kind.BACKUP_FAILED, message));
         BrokerReport controller = reports.get(controllerId);
@@ -36,10 +41,10 @@ final class ObjectStoreFindings {
                     Kind.BACKUP_OVERDUE,
                     "no backup has completed for two intervals of the schedule; see `balsa backup status`");
         }
-        backups.running()
-                .map(StoredBackupJob::getJob)
-                .filter(job -> job.getKind() != BackupJobKind.BACKUP_JOB_KIND_BACKUP)
-                .ifPresent(this::addRestore);
+        if (controller != null && "0".equals(controller.store().options().get(BrokerKeys.BACKUP_INTERVAL_MS.name()))) {
+            addOmittedSchedule(backups);
+        }
+        backups.runningRestore().map(StoredBackupJob::getJob).ifPresent(this::addRestore);
     }
 
     List<Problem> problems() {
@@ -66,6 +71,9 @@ final class ObjectStoreFindings {
         } else if (!store.collectorFailure().isEmpty()) {
             warn(Kind.OBJECTS_NOT_DELETED, store.collectorFailure());
         }
+        if (store.failure().isEmpty() && !store.scrubFailure().isEmpty()) {
+            warn(Kind.SCRUB_FAILED, store.scrubFailure());
+        }
         if (store.corruptReplicas() > 0) {
             problems.add(new Problem(
                     Kind.OBJECT_CORRUPT,
@@ -73,6 +81,45 @@ final class ObjectStoreFindings {
                     "broker " + id + " cannot read all tiered records of " + store.corruptReplicas()
                             + " partitions; the first error is: " + store.corruptObject()));
         }
+    }
+
+    private void addOptions(SortedMap<Integer, BrokerReport> reports) {
+        Map<String, Map<String, List<Integer>>> nodesByValue = new TreeMap<>();
+        reports.forEach((id, report) -> report.store()
+                .options()
+                .forEach((name, value) -> nodesByValue
+                        .computeIfAbsent(name, _ -> new TreeMap<>())
+                        .computeIfAbsent(value, _ -> new ArrayList<>())
+                        .add(id)));
+        nodesByValue.forEach((name, values) -> {
+            if (values.size() > 1) {
+                warn(
+                        Kind.STORE_OPTIONS_DIFFER,
+                        name + " differs between the nodes ("
+                                + values.entrySet().stream()
+                                        .map(value -> "'" + value.getKey() + "' on " + value.getValue())
+                                        .collect(Collectors.joining(", "))
+                                + "); set the same value on all, and restart them");
+            }
+        });
+    }
+
+    private void addScrub(ScrubFindings scrub) {
+        scrub.lostRecords().forEach(lost -> problems.add(new Problem(Kind.OBJECT_CORRUPT, BrokerReport.UNKNOWN, lost)));
+        scrub.damagedBackups().ifPresent(message -> warn(Kind.BACKUP_DAMAGED, message));
+        scrub.unrepaired().ifPresent(message -> warn(Kind.SCRUB_FAILED, message));
+        scrub.repaired().ifPresent(message -> warn(Kind.OBJECTS_REPAIRED, message));
+    }
+
+    /** Call it only if no schedule is set, not even to 0. */
+    private void addOmittedSchedule(BackupState backups) {
+        backups.jobs().stream()
+                .filter(job -> job.getJob().getKind() == BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER)
+                .limit(1)
+                .filter(job -> !job.getOmittedSchedule().isEmpty()
+                        && (job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE
+                                || job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL))
+                .forEach(job -> warn(Kind.BACKUP_OVERDUE, BackupSchedule.omitted(job.getOmittedSchedule())));
     }
 
     private void addUploads(List<PartitionHealth> partitions) {

@@ -21,7 +21,7 @@ public record ObjectStoreMonitor(
         Replicas replicas,
         BrokerConfig config,
         ClusterClock clock,
-        Supplier<String> collectorFailure) {
+        Supplier<String> collectorFailure, Supplier<String> scrubFailure) {
     public BrokerReport.Store report() {
         MetadataImage image = metadata.image();
         long intervalMs = BackupSchedule.of(image, config).intervalMs();
@@ -36,19 +36,39 @@ public record ObjectStoreMonitor(
                 .map(PartitionReplica::corruptObject)
                 .filter(message -> !message.isEmpty())
                 .toList();
-        if (!isNeeded) {
-            return corrupt.isEmpty()
-                    ? BrokerReport.Store.NORMAL
-                    : new BrokerReport.Store("", corrupt.size(), corrupt.getFirst(), false, "");
-        }
         return new BrokerReport.Store(
-                objects.url().isEmpty()
-                        ? "it has none; set object.store.url and restart it"
-                        : objects.stats().failure(),
+                isNeeded ? failure() : "",
                 corrupt.size(),
                 corrupt.isEmpty() ? "" : corrupt.getFirst(),
                 backups().isOverdue(intervalMs, clock.now().estimateMs()),
-                collectorFailure.get());
+                collectorFailure.get(),
+                scrubFailure.get(),
+                options(image));
+    }
+
+    /** A probe that succeeds does not outweigh a consumer that is stuck. */
+    private String failure() {
+        if (objects.url().isEmpty()) {
+            return "it has none; set object.store.url and restart it";
+        }
+        List<String> reads = replicas.all().stream()
+                .map(PartitionReplica::failingRemoteRead)
+                .filter(message -> !message.isEmpty())
+                .toList();
+        return reads.isEmpty() ? objects.stats().failure() : reads.getFirst();
+    }
+
+    /** Omits those that a value in the metadata log overrides. */
+    private Map<String, String> options(MetadataImage image) {
+        Map<String, String> options = new TreeMap<>();
+        for (ConfigKey<?> key : BrokerKeys.ALL) {
+            if (key.name().startsWith("object.store.") || key.name().startsWith("backup.")) {
+                Object value = config.get(key);
+ options.put(key.name(), value instanceof Optional<?> _ ? config.text(key) : value.toString());
+            }
+        }
+        image.configs(ConfigScope.CLUSTER).keySet().forEach(options::remove);
+        return options;
     }
 
     public BackupHealth backups() {

@@ -1,5 +1,7 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.cluster.replica.RestoreProgress.Cause;
+
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -50,6 +52,9 @@ final class RestoreQueue {
 
     private static final int MAX_ACTIVE = 16;
     private static final int MIN_PERMANENT_REPEATS = 2;
+
+    /** A store that fails only some requests may well recover, so it gets about a minute. */
+    private static final int MAX_UNREADABLE_REPEATS = 60;
     /** Downloaded and not yet durable. A larger object is processed alone. */
     private static final long MAX_BUFFERED_BYTES = 16 << 20;
 
@@ -195,8 +200,8 @@ final class RestoreQueue {
                     dependencies.producers(),
                     source.get(),
                     assignment.partition().replicas());
-            report(replica, "", /* isPermanent= */ false);
-            queued.add(replica);
+            report(replica, "", Cause.TRANSIENT);
+ queued.add(replica);
         }
     }
 
@@ -252,12 +257,11 @@ final class RestoreQueue {
         if (object.getSizeBytes() > Entry.MAX_REGULAR_BYTES) {
             replica.log.expectLargeEntry(Math.toIntExact(object.getSizeBytes()));
         }
-        boolean isFull = replica.log.diskState().isFull();
+        boolean isFull = replica.log.diskState().isFull()
+                || (dependencies.logs().journalOf(replica.log) instanceof LogDirectory directory
+                        && directory.space().restorableBytes() < Math.max(bufferedBytes, object.getSizeBytes()));
         if (isFull) {
-            fail(
-                    replica,
-                    "the disk of broker " + dependencies.self().brokerId() + " is full; free or add space",
-                    /* isPermanent= */ false);
+            fail(replica, "the disk of broker " + dependencies.self().brokerId() + " is too full", Cause.SPACE, 0);
         }
         return !isFull;
     }
@@ -271,13 +275,17 @@ final class RestoreQueue {
             bufferedBytes -= object.getSizeBytes();
             replica.whenWritten.run();
         };
+        StoredBackupJob job = image.get().backups().runningRestore().orElse(StoredBackupJob.getDefaultInstance());
+        boolean isStaged = object.getKey().startsWith(dependencies.objects().keys().staging(job));
         var _ = dependencies
                 .objects()
-                .submit(ObjectStorage.Pool.BACKUP, store -> StoredObjects.read(store, object))
+                .read(
+                        ObjectStorage.Pool.BACKUP,
+                        isStaged ? "" : job.getRestore().getSourceUrl(),
+                        (source, _) -> StoredObjects.read(source, object))
                 .whenComplete((content, failure) -> execute(() -> {
                     if (failure != null) {
-                        Failure cause = ObjectStoreFailures.of(failure);
-                        fail(replica, cause.message(), cause.reason() == ErrorReason.OBJECT_CORRUPT);
+                        onDownloadFailed(replica, failure);
                     }
                     Persist write = failure == null && active.contains(replica) && hasSpace(replica, object)
                             ? accept(replica, content)
@@ -294,11 +302,21 @@ final class RestoreQueue {
                 }));
     }
 
+    private void onDownloadFailed(Waiting replica, Throwable thrown) {
+        Failure failure = ObjectStoreFailures.of(thrown);
+        if (ObjectStoreFailures.isUnreadable(thrown)) {
+            fail(replica, failure.message(), Cause.BACKUP, MAX_UNREADABLE_REPEATS);
+        } else {
+            Cause cause = failure.reason() == ErrorReason.OBJECT_CORRUPT ? Cause.BACKUP : Cause.TRANSIENT;
+            fail(replica, failure.message(), cause, MIN_PERMANENT_REPEATS);
+        }
+    }
+
     private @Nullable Persist accept(Waiting replica, byte[] content) {
         ReplicaRestore restore = Objects.requireNonNull(replica.restore);
         try {
             Persist write = restore.accept(content);
-            report(replica, "", /* isPermanent= */ false);
+            report(replica, "", Cause.TRANSIENT);
             if (restore.isComplete()) {
                 active.remove(replica);
             }
@@ -307,31 +325,31 @@ final class RestoreQueue {
             fail(
                     replica,
                     "broker " + dependencies.self().brokerId() + " cannot write the replica: " + e,
-                    e instanceof CorruptEntryException);
+                    e instanceof CorruptEntryException ? Cause.BACKUP : Cause.TRANSIENT, MIN_PERMANENT_REPEATS);
             return null;
         }
     }
 
-    private void fail(Waiting replica, String error, boolean isPermanent) {
+    /** @param minRepeats how often the error must recur before its cause is reported */
+ private void fail(Waiting replica, String error, Cause cause, int minRepeats) {
         RestoreProgress before = replica.progress;
         if (before == null || before.error().isEmpty()) {
             LOG.warn("{}: the restore is delayed: {}", replica.log, error);
         }
         // A single bad response of the store must not end the restore.
         replica.repeats = before != null && before.error().equals(error) ? replica.repeats + 1 : 0;
-        report(replica, error, isPermanent && replica.repeats >= MIN_PERMANENT_REPEATS);
+        report(replica, error, replica.repeats >= minRepeats ? cause : Cause.TRANSIENT);
         replica.hasFailed = true;
         replica.retryNanos = dependencies.clock().nanos() + RETRY_NANOS;
     }
 
-    private static void report(Waiting replica, String error, boolean isPermanent) {
-        ReplicaRestore restore = Objects.requireNonNull(replica.restore);
+    private static void report(Waiting replica, String error, Cause cause) {
+ ReplicaRestore restore = Objects.requireNonNull(replica.restore);
         GroupDescriptor descriptor = replica.log.descriptor();
         replica.progress = new RestoreProgress(
                 new PartitionId(descriptor.topic(), descriptor.partition()),
                 restore.doneBytes(),
                 restore.totalBytes(),
-                error,
-                isPermanent);
+                error, cause);
     }
 }

@@ -121,9 +121,10 @@ public enum Metric {
     TIERED_UPLOAD_LAG_BYTES(Type.GAUGE, "Size of the closed segments that this broker has yet to upload."),
     TIERED_UPLOAD_LAG_SECONDS(
             Type.GAUGE, "The longest time that a closed segment has been waiting for this broker to upload it."),
-    TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Replicas whose reads have met a missing or corrupt object."),
+    TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Partitions in which a read or the scrub has found tiered records lost."),
     BACKUP_AGE_SECONDS(Type.GAUGE, "Time since the cut of the cluster's newest backup. +Inf if it has none."),
-    BACKUP_FAILED(Type.GAUGE, "1 if the last backup has failed or is damaged, or a restore of the cluster has failed."),
+    BACKUP_FAILED(Type.GAUGE, "1 if the last backup or a restore of the cluster has failed."),
+    BACKUPS_DAMAGED(Type.GAUGE, "Backups of the cluster that have lost objects, so that they cannot be restored in full."),
     BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),

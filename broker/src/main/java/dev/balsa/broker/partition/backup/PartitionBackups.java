@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 
 /** Relates the description of a partition to its tiered segments. */
 public final class PartitionBackups {
-    /** An object of a backup, and the key at which a restored partition expects it. */
-    public record Copy(StoredObject from, String toKey) {}
+    /** An object of a backup, and what a restored partition expects in its place. */
+    public record Copy(StoredObject from, StoredObject to) {}
 
     private PartitionBackups() {}
 
@@ -29,28 +29,20 @@ public final class PartitionBackups {
         List<StoredObject> targets =
                 objectsOf(CapturedState.decode(backup.getState()::newInput).remote(), keys, topicId, partition);
         return IntStream.range(0, targets.size())
-                .mapToObj(i -> new Copy(backup.getObjects(i), targets.get(i).getKey()))
+                .mapToObj(i -> new Copy(backup.getObjects(i), targets.get(i)))
                 .toList();
     }
 
+    /** Returns the records and then the index of each segment. */
     static List<StoredObject> objectsOf(RemoteSegments remote, ObjectKeys keys, UUID topicId, int partition) {
-        List<StoredObject> objects = new ArrayList<>();
-        for (RemoteSegment segment : remote.segments()) {
-            objects.add(object(
-                    keys.segmentLog(topicId, partition, segment),
-                    segment.extent().sizeBytes(),
-                    segment.logChecksum()));
-            objects.add(object(
-                    keys.segmentIndex(topicId, partition, segment), segment.indexBytes(), segment.indexChecksum()));
-        }
-        return objects;
+        return remote.segments().stream()
+                .flatMap(segment -> Stream.of(
+                        keys.segmentLog(topicId, partition, segment), keys.segmentIndex(topicId, partition, segment)))
+                .toList();
     }
 
-    static StoredObject object(String key, long sizeBytes, int checksum) {
-        return StoredObject.newBuilder()
-                .setKey(key)
-                .setSizeBytes(sizeBytes)
-                .setChecksum(checksum)
-                .build();
+    /** Encodes the producer state for a description whose log has this many entries. */
+    public static ByteString encode(CapturedState state, long entryCount, long endOffset) throws IOException {
+        return ByteString.copyFrom(state.encode(RestoredLog.lastIndex(entryCount), endOffset));
     }
 }

@@ -93,9 +93,10 @@ public final class PartitionCaptures {
      * Captures a partition that this broker leads, and starts or renews the lease of the cut. The first capture stands,
      * so a delayed duplicate cannot move the cut.
      *
+     * @param isTiered as in the options of the backup
      * @return the estimated size in bytes; fails with a {@link Failure} like a linearizable read
      */
-    public CompletableFuture<Long> capture(String cutId, PartitionId partition, SavedQueues queues, long leaseMs) {
+    public CompletableFuture<Long> capture(String cutId, PartitionId partition, SavedQueues queues, boolean isTiered, long leaseMs) {
         PartitionReplica replica = replicas.find(partition);
         if (replica == null) {
             return CompletableFuture.failedFuture(
@@ -103,7 +104,7 @@ public final class PartitionCaptures {
                             .toException());
         }
         Cut cut = open(cutId, leaseMs);
-        return replica.capture(queues, scheduler.nanos() + BARRIER_NANOS).thenApply(capture -> {
+        return replica.capture(queues, isTiered, scheduler.nanos() + BARRIER_NANOS).thenApply(capture -> {
             hold(cut, capture);
             return capture.estimateBytes();
         });
@@ -171,8 +172,7 @@ public final class PartitionCaptures {
      * Queues the upload of a captured partition. A repeated call shares the result, or continues a failed upload.
      *
      * @param parents descriptions of the partition whose objects may be shared; none of these may be deleted meanwhile
-     * @return fails with {@link CaptureLostException} or {@link dev.balsa.log.io.ObjectStoreException}, whose kind is
-     *     CORRUPT only if a tiered object is lost
+     * @return fails with {@link CaptureLostException} or {@link dev.balsa.log.io.ObjectStoreException}
      */
     public synchronized CompletableFuture<PartitionBackupSummary> upload(
             String cutId, PartitionId partition, String backupId, List<StoredObject> parents) {

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads one captured partition in steps of about one object: checks its tiered segments, shares or uploads the chunks
+ * Uploads one captured partition in steps of about one object: shares or uploads the chunks
  * of its compacted prefix and its log, and writes the description. Not thread-safe.
  */
 final class PartitionUpload {
@@ -65,7 +65,7 @@ final class PartitionUpload {
     private final ChunkReader reader;
     private final String keyPrefix;
     private final List<StoredObject> parentObjects;
-    private final List<StoredObject> tiered;
+    
     private final List<StoredObject> objects = new ArrayList<>();
     private @Nullable Plan plan;
     private @Nullable PartitionBackupSummary summary;
@@ -87,8 +87,8 @@ final class PartitionUpload {
                 .filter(parent -> parent.getKey().startsWith(keys.backupData()))
                 .distinct()
                 .toList();
-        this.tiered = PartitionBackups.objectsOf(
-                capture.state().remote(), keys, descriptor.topicId(), descriptor.partition());
+        // The controller checks them, and has them repaired.
+ PartitionBackups.objectsOf(capture.state().remote(), keys, descriptor.topicId(), descriptor.partition()).forEach(this::add);
     }
 
     /** Includes shared objects. */
@@ -119,10 +119,7 @@ final class PartitionUpload {
     }
 
     private ObjectStorage.Task<Outcome> chooseStep() {
-        if (objects.size() < tiered.size()) {
-            StoredObject object = tiered.get(objects.size());
-            return store -> checkTiered(store, object);
-        }
+        
         Plan known = plan;
         if (known == null) {
             return this::makePlan;
@@ -136,15 +133,7 @@ final class PartitionUpload {
         return store -> finish(store, known);
     }
 
-    private Outcome checkTiered(ObjectStore store, StoredObject object) throws IOException {
-        if (!exists(store, object)) {
-            throw new ObjectStoreException(
-                    ObjectStoreException.Kind.CORRUPT,
-                    "the tiered object " + object.getKey() + " of " + capture.id()
-                            + " is missing or has a wrong size; put it back, or delete its records with `balsa topic delete-records`");
-        }
-        return new Outcome(() -> add(object));
-    }
+    
 
     private Outcome makePlan(ObjectStore store) throws IOException {
         long firstIndex = 0;
@@ -258,7 +247,7 @@ final class PartitionUpload {
             return StoredObjects.write(store, key, content);
         } catch (ObjectStoreException e) {
             rethrowUnlessDamaged(e);
-            // Unlike a tiered object, this one can be written again.
+            
             throw new ObjectStoreException(
                     ObjectStoreException.Kind.UNAVAILABLE, "the object store lost or damaged the upload of " + key, e);
         }
@@ -275,7 +264,7 @@ final class PartitionUpload {
         List<StoredObject> all =
                 Stream.concat(objects.stream(), Stream.of(object)).toList();
         PartitionBackupSummary result = PartitionBackupSummary.newBuilder()
-                .setDescription(object)
+                .setDescription(object).setTerm(capture.last().term())
                 .setStartOffset(capture.startOffset())
                 .setEndOffset(capture.endOffset())
                 .setSizeBytes(all.stream().mapToLong(StoredObject::getSizeBytes).sum())
@@ -288,7 +277,7 @@ final class PartitionUpload {
     }
 
     private PartitionBackup describe(Plan finished) throws IOException {
-        long lastIndex = RestoredLog.lastIndex(finished.entries().source().end() - finished.firstIndex());
+        long entryCount = finished.entries().source().end() - finished.firstIndex();
         PartitionBackup.Builder description = PartitionBackup.newBuilder()
                 .addAllObjects(objects)
                 .setTopicId(descriptor.topicId().toString())
@@ -298,11 +287,12 @@ final class PartitionUpload {
                 .setTerm(capture.last().term())
                 .setAppendTimeMs(capture.appendTimeMs())
                 .setSegmentBytes(capture.log().segmentBytes())
-                .setState(ByteString.copyFrom(capture.state().encode(lastIndex, capture.endOffset())))
+                .setState(PartitionBackups.encode(capture.state(), entryCount, capture.endOffset()))
                 .setFirstIndex(finished.firstIndex())
                 .setFirstOffset(finished.firstOffset())
                 .addAllChunks(finished.entries().done());
-        Stream.of(finished.prefix(), finished.entries())
+        capture.state().open().forEach(state -> description.addOpenTransactions(ByteString.copyFrom(state.encode())));
+ Stream.of(finished.prefix(), finished.entries())
                 .flatMap(part -> part.done().stream())
                 .mapToInt(BackupChunk::getMaxBatchBytes)
                 .max()
@@ -333,11 +323,11 @@ final class PartitionUpload {
     }
 
     private static boolean exists(ObjectStore store, StoredObject object) throws IOException {
-        return store.head(object.getKey()).equals(OptionalLong.of(object.getSizeBytes()));
+        return StoredObjects.damage(store, object, /* reads= */ false).isEmpty();
     }
 
     private static void rethrowUnlessDamaged(ObjectStoreException e) throws ObjectStoreException {
-        if (e.kind() != ObjectStoreException.Kind.NOT_FOUND && e.kind() != ObjectStoreException.Kind.CORRUPT) {
+        if (!e.isDamage()) {
             throw e;
         }
     }

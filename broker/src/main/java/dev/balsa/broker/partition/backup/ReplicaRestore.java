@@ -43,7 +43,7 @@ public final class ReplicaRestore implements AutoCloseable {
             PartitionLog log, ProducerStateStore producers, RestoreSource source, List<ReplicaId> voters) {
         this.log = log;
         this.producers = producers;
-        this.description = PartitionBackups.object(source.key(), source.sizeBytes(), source.checksum());
+        this.description = StoredObjects.reference(source.key(), source.sizeBytes(), source.checksum());
         this.voters = Configuration.ofVoters(voters);
         this.lastIndex = log.peekRecovered().lastIndex();
         this.term = log.peekRecovered().hardState().term();

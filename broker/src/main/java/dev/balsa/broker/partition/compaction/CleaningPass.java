@@ -278,7 +278,7 @@ final class CleaningPass implements AutoCloseable {
                 break;
             }
             readBytes += header.lengthBytes();
-            if (header.kind() == EntryKind.DATA && !isAborted.test(entry) && !visitor.visit(entry)) {
+            if (header.kind() == EntryKind.DATA && !header.isGap() && !isAborted.test(entry) && !visitor.visit(entry)) {
                 return false;
             }
             offset = header.nextOffset();

@@ -34,21 +34,21 @@ record BlockIndex(List<Range> ranges) implements RemoteCache.Value {
      */
     record Range(long position, int lengthBytes, long baseOffset, long nextOffset, long maxTimestampMs) {}
 
-    /** Downloads the index object or, if it is missing or corrupt, scans the log object. Blocks. */
-    static BlockIndex download(ObjectStore store, String indexKey, String logKey, RemoteSegment segment)
+    /** Downloads the index object or, if it is damaged, scans the log object. Blocks. */
+    static BlockIndex download(
+            ObjectStore store, StoredObject index, String logKey, RemoteSegment segment, Consumer<String> onDamaged)
             throws IOException {
+        String indexKey = index.getKey();
         Optional<List<SegmentIndexRow>> rows = Optional.empty();
         try {
-            byte[] file = store.get(indexKey, 0, segment.indexBytes());
-            if (StoredObjects.checksum(file) == segment.indexChecksum()) {
-                rows = LogDirectories.indexRows(file);
-            }
+            rows = LogDirectories.indexRows(StoredObjects.read(store, index));
         } catch (ObjectStoreException e) {
-            if (e.kind() != ObjectStoreException.Kind.NOT_FOUND) {
+            if (!e.isDamage()) {
                 throw e;
             }
         }
         if (rows.isEmpty()) {
+            onDamaged.accept(indexKey);
             rows = Optional.of(scan(store, logKey, segment.extent()));
             LOG.warn("Scanned a whole segment, because its index object {} is missing or corrupt", indexKey);
         }

@@ -201,6 +201,12 @@ public final class ReadPath {
         }
     }
 
+    /** Describes why reads of the object store keep failing, or returns an empty string. Thread-safe. */
+    public String failingRemoteRead(long logStartOffset) {
+        RemoteReader reader = remoteReader;
+        return reader == null ? "" : reader.failingRead(logStartOffset);
+    }
+
     /** Describes a missing or corrupt object that a read has met, or returns an empty string. Thread-safe. */
     public String corruptObject(long logStartOffset) {
         RemoteReader reader = remoteReader;
@@ -572,7 +578,7 @@ public final class ReadPath {
             if (entryEnd > endOffset) {
                 break;
             }
-            if (!aborted.contains(entry)) {
+            if (!entry.header().isGap() && !aborted.contains(entry)) {
                 ByteBuffer batch = entry.payload();
                 if (sizeBytes + batch.remaining() > request.maxBytes()
                         && !(batches.isEmpty() && request.minOneBatch())) {
@@ -711,8 +717,7 @@ public final class ReadPath {
                                 } else {
                                     Callbacks.complete(
                                             failed,
-                                            reader.failure(
-                                                    offset,
+                                            reader.failure(segment, offset,
                                                     thrown,
                                                     () -> reader.search(segment, scan, coldReads.general(), () -> {})));
                                 }

@@ -113,7 +113,12 @@ public final class RemoteCache {
         return clock;
     }
 
-    ObjectKeys keys() {
+    /** As {@link ObjectStorage#suspect}. */
+ void suspect(String key) {
+ objects.suspect(key);
+ }
+
+ ObjectKeys keys() {
         return objects.keys();
     }
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class RemoteReader {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
     private static final long RETRY_MS = 250;
-    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+    
 
     /** @param download null if there are entries; otherwise the read should be repeated once it completes */
     record Read(List<StoredEntry> entries, @Nullable CompletableFuture<?> download) {}
@@ -36,8 +36,7 @@ final class RemoteReader {
     /** @param range null for the index */
     private record Key(UUID topicId, int partition, RemoteSegment segment, BlockIndex.@Nullable Range range) {}
 
-    /** @param retry repeats the failed read, on any thread */
-    private record Corruption(long offset, String message, Supplier<CompletableFuture<?>> retry, long checkedNanos) {}
+    
 
     private final RemoteCache cache;
     private final UUID topicId;
@@ -47,12 +46,15 @@ final class RemoteReader {
     private int readAheadBlocks = 1;
 
     private boolean wasCached;
-    private final AtomicReference<@Nullable Corruption> corruption = new AtomicReference<>();
+    private final FailedRead corruption;
+    private final FailedRead unavailability;
 
     RemoteReader(RemoteCache cache, UUID topicId, PartitionId partition) {
         this.cache = cache;
         this.topicId = topicId;
         this.partition = partition;
+ this.corruption = new FailedRead(cache.clock(), 1, Duration.ofSeconds(10));
+ this.unavailability = new FailedRead(cache.clock(), 2, Duration.ofSeconds(1));
     }
 
     /**
@@ -81,16 +83,14 @@ final class RemoteReader {
             if (fits && nextOffset == range.nextOffset()) {
                 cache.release(download);
             }
-            Corruption known = corruption.get();
-            if (known != null && known.offset() >= offset && known.offset() < nextOffset) {
-                corruption.set(null);
-            }
+            corruption.onRead(offset, nextOffset);
+ unavailability.onRead(offset, nextOffset);
             wasCached = true;
             readAhead(segments, range.nextOffset(), localOffset);
             return new Read(entries, null);
         } catch (ObjectStoreException | CompletionException e) {
             RemoteSegment segment = segments.getFirst();
-            throw failure(offset, e, () -> readBatch(segment, offset)).toException();
+            throw failure(segment, offset, e, () -> readBatch(segment, offset)).toException();
         }
     }
 
@@ -124,23 +124,24 @@ final class RemoteReader {
         });
     }
 
-    /** Returns the error for a failed read, and remembers a missing or corrupt object. */
-    Failure failure(long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
+    /** Returns the error for a failed read, and remembers it for health. */
+ Failure failure(RemoteSegment segment, long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
         Throwable cause = thrown instanceof CompletionException ? Objects.requireNonNull(thrown.getCause()) : thrown;
         String subject = "offset " + offset + " of " + partition + " cannot be read from the object store: ";
         if (cause instanceof ObjectStoreException fault
                 && (fault.kind() == ObjectStoreException.Kind.NOT_FOUND
                         || fault.kind() == ObjectStoreException.Kind.CORRUPT)) {
-            var found = new Corruption(
-                    offset,
-                    subject + fault.getMessage()
-                            + "; put a copy of the object back, or give up its records with `balsa topic delete-records`",
-                    retry,
-                    cache.clock().nanos());
-            if (corruption.getAndSet(found) == null) {
-                LOG.error("{}", found.message());
+            String message = subject + fault.getMessage()
+                    + "; put a copy of the object back, or give up its records with `balsa topic delete-records`";
+            if (corruption.onFailure(offset, message, retry)) {
+                LOG.error("{}", message);
+                cache.suspect(logKey(segment));
             }
-            return Failure.of(ErrorReason.OBJECT_CORRUPT, found.message());
+            unavailability.onRead(offset, offset + 1);
+            return Failure.of(ErrorReason.OBJECT_CORRUPT, message);
+        }
+        if (cause instanceof ObjectStoreException && unavailability.onFailure(offset, subject + cause.getMessage(), retry)) {
+            cache.suspect(logKey(segment));
         }
         if (!(cause instanceof IOException || cause instanceof RejectedExecutionException)) {
             LOG.error("Unexpected error while reading {} from the object store", partition, cause);
@@ -156,19 +157,14 @@ final class RemoteReader {
                 .withRetryAfterMs(RETRY_MS);
     }
 
-    /** Also repeats the failed read now and then, since no client may ever ask this replica again. Thread-safe. */
+    /** As {@link FailedRead#message}. Thread-safe. */
     String corruptObject(long logStartOffset) {
-        Corruption known = corruption.get();
-        if (known == null || known.offset() < logStartOffset) {
-            return "";
-        }
-        var checked = new Corruption(
-                known.offset(), known.message(), known.retry(), cache.clock().nanos());
-        if (checked.checkedNanos() - known.checkedNanos() >= RECHECK_NANOS
-                && corruption.compareAndSet(known, checked)) {
-            var _ = known.retry().get().thenRun(() -> corruption.compareAndSet(checked, null));
-        }
-        return known.message();
+        return corruption.message(logStartOffset);
+    }
+
+    /** Likewise, for a read that the store keeps failing, whatever it does with other requests. */
+    String failingRead(long logStartOffset) {
+        return unavailability.message(logStartOffset);
     }
 
     private CompletableFuture<?> readBatch(RemoteSegment segment, long offset) {
@@ -244,9 +240,7 @@ final class RemoteReader {
                 segment.indexBytes(),
                 store -> BlockIndex.download(
                         store,
-                        cache.keys().segmentIndex(topicId, partition.partition(), segment),
-                        logKey(segment),
-                        segment)));
+                        cache.keys().segmentIndex(topicId, partition.partition(), segment), logKey(segment), segment, cache::suspect)));
     }
 
     private RemoteCache.Download<RemoteBlock> block(RemoteSegment segment, BlockIndex.Range range) {
@@ -257,6 +251,6 @@ final class RemoteReader {
     }
 
     private String logKey(RemoteSegment segment) {
-        return cache.keys().segmentLog(topicId, partition.partition(), segment);
+        return cache.keys().segmentLog(topicId, partition.partition(), segment).getKey();
     }
 }

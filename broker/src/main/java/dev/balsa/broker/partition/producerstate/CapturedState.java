@@ -12,7 +12,7 @@ import java.util.List;
  */
 public record CapturedState(
         List<AbortedChunk> aborted,
-        List<OpenTransaction> open,
+        List<TransactionState> open,
         CompactionState compaction,
         RemoteSegments remote,
         SavedQueues queues) {
@@ -21,20 +21,21 @@ public record CapturedState(
      *
      * @param queues captured earlier, so that the backup has the results and dead letters of their finished records
      */
-    public static CapturedState of(CommittedProducers producers, long logStartOffset, SavedQueues queues) {
+    public static CapturedState of(CommittedProducers producers, RemoteSegments remote, SavedQueues queues) {
         CommittedTransactions transactions = producers.transactions();
         return new CapturedState(
                 transactions.aborted().all(),
-                transactions.open(),
+                List.copyOf(transactions.openRows()),
                 producers.compaction(),
-                RemoteSegments.of(producers.remote().segments(), logStartOffset),
+                remote,
                 queues);
     }
 
     /** Encodes the producer snapshot of a log that ends here, with the open transactions aborted and no locks. */
     public byte[] encode(long lastIndex, long endOffset) throws IOException {
         AbortedTransactions all = new AbortedTransactions(aborted);
-        for (OpenTransaction transaction : open) {
+        for (TransactionState producer : open) {
+ OpenTransaction transaction = Objects.requireNonNull(producer.open());
             // Ranges with one end offset share a chunk, so the stable offsets between them do not matter.
             all.add(new AbortedRange(transaction.producerId(), transaction.firstOffset(), endOffset), endOffset);
         }

@@ -102,6 +102,8 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
             case TieredPayload.Released(long offset) ->
                 new RemoteSegments(
                         segments, startOffset, Math.max(localStartOffset, Math.min(offset, endOffset())), lostOffset);
+            case TieredPayload.Dropped(long offset) ->
+                truncatedTo(offset).localStartOffset == localStartOffset || !hasOnlyCopies() ? truncatedTo(offset) : this;
             case TieredPayload.Disabled() -> hasOnlyCopies() ? this : NONE;
         };
     }

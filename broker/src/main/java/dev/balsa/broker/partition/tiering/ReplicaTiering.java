@@ -80,6 +80,24 @@ public final class ReplicaTiering implements RemoteLog {
         }
     }
 
+    /** Empty if this replica may not know all remote segments. */
+    public Optional<RemoteListing> listing() {
+        RemoteSegments remote = producers.remote();
+        TieringLeader leading = leader;
+        return isHalted || remote.lostOffset() > 0 || replica.startsLate().getAsBoolean()
+                ? Optional.empty()
+                : Optional.of(new RemoteListing(remote, leading == null ? 0 : leading.uploadFloor()));
+    }
+
+    /** On a leader whose log has its records, replaces the lost remote segment that ends at this offset. */
+    public void replace(long nextOffset) {
+        TieringLeader leading = leader;
+        RemoteSegment segment = producers.remote().find(nextOffset - 1);
+        if (leading != null && segment != null) {
+            leading.replace(segment);
+        }
+    }
+
     /** Call it after a snapshot or a forced recovery. */
     public void onStateReplaced() {
         deletion.reset();

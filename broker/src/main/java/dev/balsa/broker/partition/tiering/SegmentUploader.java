@@ -11,9 +11,8 @@ import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-/** Writes and verifies the objects of one partition. Every method blocks. */
-record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys keys) {
+/** Writes and verifies the tiered objects of one partition. Every method blocks. */
+public record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys keys) {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);
 
     /** Consumers that keep up may still read this many segments at the end of the log. */
@@ -25,75 +24,51 @@ record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys keys) {
     }
 
     /** Uploads the closed segment that contains this offset, and reads its objects back. */
-    RemoteSegment upload(long offset) throws IOException {
+    RemoteSegment upload(long offset, long uploadId) throws IOException {
         SegmentFiles files = log.verifySegment(offset);
-        write(files);
+        RemoteSegment segment = files.description().withUploadId(uploadId);
+        StoredObjects.write(store, logObject(keys, log, segment), files::openLog);
+        StoredObjects.write(store, indexObject(segment).getKey(), files.index());
         if (log.segmentExtents().stream()
                         .filter(extent -> extent.baseOffset() > offset)
                         .count()
                 >= RECENT_SEGMENTS) {
             files.dropPageCache();
         }
-        return files.description();
+        return segment;
     }
 
     /** Reads the objects of a segment, and replaces those that are lost or damaged. */
     void requireIntact(RemoteSegment segment) throws IOException {
-        if (isIntact(logObject(segment)) && isIntact(indexObject(segment))) {
+        StoredObject object = logObject(keys, log, segment);
+        if (StoredObjects.isIntact(store, object) && StoredObjects.isIntact(store, indexObject(segment))) {
             return;
         }
-        String key = logObject(segment).getKey();
-        SegmentFiles files = log.verifySegment(segment.extent().nextOffset() - 1);
-        if (!files.description().equals(segment)) {
-            throw new ObjectStoreException(
-                    ObjectStoreException.Kind.CORRUPT,
-                    "the object " + key + " or its index is lost or damaged, and the leader's segment differs from it;"
-                            + " move the leadership to the broker that uploaded it");
-        }
-        LOG.warn("the object {} or its index is lost or damaged; replacing it from the local segment", key);
-        write(files);
+        SegmentFiles files = replace(object, segment.extent().nextOffset())
+                .orElseThrow(() -> new ObjectStoreException(
+                        ObjectStoreException.Kind.CORRUPT,
+                        "the object " + object.getKey() + " or its index is lost or damaged, and the leader's segment"
+                                + " differs from it; the scrub is about to repair it"));
+        StoredObjects.write(store, indexObject(segment).getKey(), files.index());
+        LOG.warn("Replaced the lost or damaged object {} or its index from the local segment", object.getKey());
     }
 
-    /** Never overwrites an intact object, which some servers lose if the upload is interrupted. */
-    private void write(SegmentFiles files) throws IOException {
-        StoredObject object = logObject(files.description());
-        if (!isIntact(object)) {
-            store.put(object.getKey(), object.getSizeBytes(), files::openLog);
-            StoredObjects.verify(store, object);
+    /** Uploads the segment that ends at this offset unless the object is intact. Empty if it has other bytes. */
+    public Optional<SegmentFiles> replace(StoredObject object, long nextOffset) throws IOException {
+        SegmentFiles files = log.verifySegment(nextOffset - 1);
+        if (files.description().logChecksum() != object.getChecksum()
+                || files.description().extent().sizeBytes() != object.getSizeBytes()) {
+            return Optional.empty();
         }
-        StoredObjects.write(store, indexObject(files.description()).getKey(), files.index());
+        StoredObjects.write(store, object, files::openLog);
+        return Optional.of(files);
     }
 
-    private boolean isIntact(StoredObject object) throws IOException {
-        if (store.head(object.getKey()).orElse(-1) != object.getSizeBytes()) {
-            return false;
-        }
-        try {
-            StoredObjects.verify(store, object);
-            return true;
-        } catch (ObjectStoreException e) {
-            if (e.kind() != ObjectStoreException.Kind.CORRUPT) {
-                throw e;
-            }
-            return false;
-        }
-    }
-
-    private StoredObject logObject(RemoteSegment segment) {
-        return StoredObject.newBuilder()
-                .setKey(keys.segmentLog(
-                        log.descriptor().topicId(), log.descriptor().partition(), segment))
-                .setSizeBytes(segment.extent().sizeBytes())
-                .setChecksum(segment.logChecksum())
-                .build();
+    static StoredObject logObject(ObjectKeys keys, PartitionLog log, RemoteSegment segment) {
+        return keys.segmentLog(log.descriptor().topicId(), log.descriptor().partition(), segment);
     }
 
     private StoredObject indexObject(RemoteSegment segment) {
-        return StoredObject.newBuilder()
-                .setKey(keys.segmentIndex(
-                        log.descriptor().topicId(), log.descriptor().partition(), segment))
-                .setSizeBytes(segment.indexBytes())
-                .setChecksum(segment.indexChecksum())
-                .build();
+        return keys.segmentIndex(log.descriptor().topicId(), log.descriptor().partition(), segment);
     }
 }

@@ -56,9 +56,16 @@ final class TieringLeader {
     private boolean hasJustFailed;
     private long retryNanos;
 
+    /** The id of the running or next upload. It starts with the term, so that it only ever grows. */
+    private long uploadId;
+
+    /** A remote segment that is lost and that no replica has, although its records are local. */
+    private @Nullable RemoteSegment lost;
+
     /** The replica must have applied an entry of its term. */
     TieringLeader(TieredReplica replica) {
         this.replica = replica;
+ this.uploadId = (long) replica.group().status().term() << Integer.SIZE;
         this.policies = replica.retention().policies().apply(replica.group().id());
     }
 
@@ -72,6 +79,17 @@ final class TieringLeader {
      */
     long sleepNanos() {
         return isBusy ? Long.MAX_VALUE : sleepNanos;
+    }
+
+    /** As {@link RemoteListing#uploadFloor}. */
+    long uploadFloor() {
+        return isBusy || completed != null || !replica.control().isIdle() ? uploadId : ++uploadId;
+    }
+
+    /** Has the local segments uploaded in place of a lost one. */
+    void replace(RemoteSegment segment) {
+        lost = segment;
+        advance();
     }
 
     void close() {
@@ -106,8 +124,7 @@ final class TieringLeader {
         ClusterTime time = replica.retention().clock().now();
         TieringPlan plan = plan(policy, time.expiryMs(policy.tiering().localRetentionMs()), time);
         String obstacle = obstacle(policy, plan);
-        List<Step> steps = plan.steps().stream()
-                .filter(step -> obstacle.isEmpty() || !(step instanceof Step.Upload))
+        List<Step> steps = drop().map(List::of).orElse(plan.steps()).stream().filter(step -> obstacle.isEmpty() || !(step instanceof Step.Upload))
                 .toList();
         if (failedStep != null && !steps.contains(failedStep)) {
             failedStep = null;
@@ -129,6 +146,18 @@ final class TieringLeader {
         }
         // A step that keeps failing must not block the other.
         return hasJustFailed && steps.getFirst().equals(failedStep) ? steps.getLast() : steps.getFirst();
+    }
+
+    private Optional<Step> drop() {
+        RemoteSegments remote = replica.producers().remote();
+        long localOffset = Math.max(remote.localStartOffset(), replica.log().startOffset());
+        return Optional.ofNullable(lost)
+                .filter(segment -> segment.equals(remote.find(segment.extent().nextOffset() - 1)))
+                .map(segment -> segment.extent().nextOffset() - 1)
+                .filter(offset -> remote.before(offset).isEmpty()
+                        ? localOffset <= remote.startOffset()
+                        : localOffset <= remote.before(offset).getLast().extent().nextOffset())
+                .map(Step.Drop::new);
     }
 
     private TieringPlan plan(RetentionPolicy policy, long nowMs, ClusterTime time) {
@@ -195,6 +224,8 @@ final class TieringLeader {
     private CompletableFuture<Runnable> start(Step step) {
         ObjectStorage objects = replica.uploads().objects();
         boolean isRetry = hasJustFailed;
+ // A retry finds what its predecessor has uploaded.
+ long id = isRetry ? uploadId : ++uploadId;
         return switch (step) {
             case Step.Upload(long offset) ->
                 objects.submit(ObjectStorage.Pool.UPLOAD, store -> {
@@ -202,15 +233,22 @@ final class TieringLeader {
                     if (isRetry) {
                         uploader.probe();
                     }
-                    RemoteSegment segment = uploader.upload(offset);
+                    RemoteSegment segment = uploader.upload(offset, id);
                     return () -> append(
                             new TieredPayload.Uploaded(replica.logStartOffset().getAsLong(), segment));
                 });
             case Step.Release(RemoteSegment segment) ->
-                objects.submit(ObjectStorage.Pool.UPLOAD, store -> {
-                    new SegmentUploader(replica.log(), store, objects.keys()).requireIntact(segment);
-                    return () ->
-                            append(new TieredPayload.Released(segment.extent().nextOffset()));
+                (isRetry ? requireAgreement(segment) : CompletableFuture.completedFuture(null))
+                        .thenCompose(_ -> objects.<Runnable>submit(ObjectStorage.Pool.UPLOAD, store -> {
+                            new SegmentUploader(replica.log(), store, objects.keys()).requireIntact(segment);
+                            return () -> append(
+                                    new TieredPayload.Released(segment.extent().nextOffset()));
+                        }));
+            case Step.Drop(long offset) ->
+                CompletableFuture.completedFuture(() -> {
+                    LOG.warn("{}: uploading the segments from offset {} again, as one is lost", replica.log(), offset);
+                    lost = null;
+                    append(new TieredPayload.Dropped(offset));
                 });
             case Step.Delete(long offset) ->
                 CompletableFuture.completedFuture(() -> {
@@ -221,11 +259,29 @@ final class TieringLeader {
         };
     }
 
+    /** Spares a retry the download of the segment while the nodes still see different stores. */
+    private CompletableFuture<Void> requireAgreement(RemoteSegment segment) {
+        return replica.uploads()
+                .objects()
+                .requireShared(logObject(segment))
+                .exceptionallyCompose(error -> cause(error) instanceof ObjectStoreException e && e.isDamage()
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    private StoredObject logObject(RemoteSegment segment) {
+        return SegmentUploader.logObject(replica.uploads().objects().keys(), replica.log(), segment);
+    }
+
+    private static Throwable cause(Throwable error) {
+        return error instanceof CompletionException ? Objects.requireNonNullElse(error.getCause(), error) : error;
+    }
+
     private void append(TieredPayload payload) {
         replica.control().append(EntryKind.TIERED, payload.encode());
     }
 
-    /** All steps but an upload give up a copy, so they must not rest on outdated options. */
+    /** All steps but an upload give up a copy, so they must not rest on outdated options or on one node's store. */
     private CompletableFuture<Void> confirm(Step step) {
         if (step instanceof Step.Upload) {
             return CompletableFuture.completedFuture(null);
@@ -236,7 +292,10 @@ final class TieringLeader {
                 .thenCompose(isCurrent -> isCurrent
                         ? CompletableFuture.<Void>completedFuture(null)
                         : CompletableFuture.failedFuture(
-                                new IOException("no controller confirms the topic's options")));
+                                new IOException("no controller confirms the topic's options")))
+                .thenCompose(_ -> step instanceof Step.Release(RemoteSegment segment)
+                        ? replica.uploads().objects().requireShared(logObject(segment))
+                        : CompletableFuture.completedFuture(null));
     }
 
     private void onDone(Step step, RetentionPolicy policy, Runnable append, @Nullable Throwable error) {
@@ -254,10 +313,12 @@ final class TieringLeader {
                 }
             };
         } else {
-            Throwable cause =
-                    error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+            Throwable cause = cause(error);
             if (cause instanceof ObjectStoreException e && e.kind() == ObjectStoreException.Kind.CORRUPT) {
                 replica.retention().branches().mark(RareBranch.UPLOAD_VERIFICATION_FAILED);
+                if (step instanceof Step.Release(RemoteSegment segment)) {
+                    replica.uploads().objects().suspect(logObject(segment).getKey());
+                }
             }
             failure = (step instanceof Step.Upload ? "an upload has failed: " : "segments are not deleted: ")
                     + Objects.requireNonNullElse(cause.getMessage(), cause.toString());

@@ -28,6 +28,9 @@ record TieringPlan(List<Step> steps, long lagBytes, long closedMs) {
         /** Deletes the records that are only remote. */
         record Delete(long beforeOffset) implements Step {}
 
+        /** Forgets the remote segments that end after this offset, of which the first is lost. */
+        record Drop(long offset) implements Step {}
+
         /** Forgets the remote segments. */
         record Disable() implements Step {}
     }

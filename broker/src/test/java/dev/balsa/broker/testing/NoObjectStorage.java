@@ -1,4 +1,4 @@
-package dev.balsa.broker.objectstore;
+package dev.balsa.broker.testing;
 
 import dev.balsa.log.io.ObjectStoreException;
 import java.util.concurrent.CompletableFuture;

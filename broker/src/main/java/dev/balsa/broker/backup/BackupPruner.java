@@ -1,0 +1,95 @@
+package dev.balsa.broker.backup;
+
+/**
+ * Deletes the scheduled backups that have expired, on the active controller. It first reads the objects of a surviving
+ * backup that those lack, so it never deletes the last one that can be restored. Control thread only.
+ */
+final class BackupPruner {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupPruner.class);
+    private static final long RETRY_MS = 2_000;
+
+    /** Few enough for the metadata to remember them all. */
+    private static final int MAX_DELETIONS = 32;
+
+    /** @param expired newest first */
+    private record Plan(BackupManifest survivor, List<BackupManifest> expired) {}
+
+    private final BackupDependencies broker;
+    private Future<?> work = CompletableFuture.completedFuture(null);
+    private long plannedVersion = -1;
+
+    BackupPruner(BackupDependencies broker) {
+        this.broker = broker;
+    }
+
+    /** Call it only on the active controller. */
+    void tick(MetadataImage image) {
+        if (!work.isDone() || image.version() == plannedVersion || image.isStoreFrozen()) {
+            return;
+        }
+        plannedVersion = image.version();
+        plan(image).ifPresent(plan -> work = broker.thread()
+                .adopt(prune(plan, image.backups()))
+                .exceptionallyCompose(thrown -> {
+                    LOG.debug("Cannot delete expired backups yet: {}", Futures.failure(thrown).message());
+                    plannedVersion = -1;
+                    return broker.thread().delay(RETRY_MS);
+                }));
+    }
+
+    /** Keeps everything while no backup is intact, since each may have what the others have lost. */
+    private Optional<Plan> plan(MetadataImage image) {
+        BackupState state = image.backups();
+        List<BackupManifest> expired = new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.backups()));
+        List<BackupManifest> intact =
+                expired.isEmpty() ? List.of() : state.backups().stream().filter(one -> !state.isDamaged(one)).toList();
+        if (intact.isEmpty()) {
+            return Optional.empty();
+        }
+        long newestExpired = expired.getFirst().getSequence();
+        BackupManifest survivor = intact.reversed().stream()
+                .filter(one -> one.getSequence() > newestExpired)
+                .findFirst()
+                .orElse(intact.getFirst());
+        expired.removeIf(one -> one.equals(survivor) || BackupChanges.isInUse(state, one.getBackup().getBackupId()));
+        return expired.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Plan(
+                        survivor, expired.subList(Math.max(0, expired.size() - MAX_DELETIONS), expired.size())));
+    }
+
+    /** If an object that they share is damaged, no expired backup can be restored either. */
+    private CompletableFuture<Void> prune(Plan plan, BackupState state) {
+        int term = broker.controller().leadingTerm();
+        var check = new StoreCheck(
+                broker, new StoreCheck.Scope(_ -> true, _ -> true, () -> broker.controller().leadingTerm() == term, _ -> {}));
+        CompletableFuture<?> checked = plan.expired.reversed().stream()
+                .filter(one -> !state.isDamaged(one))
+                .findFirst()
+                .<CompletableFuture<?>>map(oldest -> check.difference(plan.survivor, oldest))
+                .orElse(CompletableFuture.completedFuture(null));
+        return checked.thenCompose(_ -> {
+            List<ObjectDamage> lost = check.findings().stream()
+                    .filter(damage -> damage.getLastSequence() > 0)
+                    .toList();
+            lost.forEach(damage -> broker.objects().suspect(damage.getKey()));
+            return lost.isEmpty()
+                    ? broker.submit(new ControllerCommand.ChangeBackups(
+                            image -> delete(plan, image).withScrub(check::addRepairs)))
+                    : Futures.failed(Failure.of(ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
+        });
+    }
+
+    private BackupState delete(Plan plan, MetadataImage image) {
+        BackupState state = image.backups();
+        if (state.backups().contains(plan.survivor) && !state.isDamaged(plan.survivor) && !image.isStoreFrozen()) {
+            for (BackupManifest manifest : BackupSchedule.of(image, broker.config()).expired(state.backups())) {
+                String backupId = manifest.getBackup().getBackupId();
+                if (plan.expired.contains(manifest) && !BackupChanges.isInUse(state, backupId)) {
+                    state = state.withDeleted(backupId);
+                }
+            }
+        }
+        return state;
+    }
+}

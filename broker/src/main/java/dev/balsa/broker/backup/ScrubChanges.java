@@ -1,0 +1,97 @@
+package dev.balsa.broker.backup;
+
+/** Changes the state of the scrub, and keeps it small. */
+final class ScrubChanges {
+    static final int MAX_DAMAGE = 64;
+    private static final int MAX_SUSPECTS = 256;
+
+    private ScrubChanges() {}
+
+    /** @param rejected receives the keys that there is no room for */
+    static ScrubState.Builder addSuspects(ScrubState.Builder scrub, List<String> keys, List<String> rejected) {
+        Set<String> known = new HashSet<>(keys(scrub));
+        for (String key : keys) {
+            if (ObjectStore.isKey(key) && known.add(key)) {
+                if (scrub.getSuspectsCount() < MAX_SUSPECTS) {
+                    scrub.addSuspects(key);
+                } else {
+                    rejected.add(key);
+                }
+            }
+        }
+        return scrub;
+    }
+
+    /** Returns the objects that a check has to download, whatever their size. */
+    static Set<String> keys(ScrubStateOrBuilder scrub) {
+        return Stream.concat(scrub.getSuspectsList().stream(), scrub.getDamageList().stream().map(ObjectDamage::getKey))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Replaces the findings with those of a check that has covered them all.
+     *
+     * @param before the state when the check began
+     * @param isComplete whether it has covered all partitions
+     */
+    static ScrubState.Builder conclude(
+            ScrubState.Builder scrub, ScrubState before, StoreCheck check, boolean isComplete) {
+        Map<String, ObjectDamage> found = new LinkedHashMap<>();
+        check.findings().forEach(damage -> found.put(damage.getKey(), damage));
+        Predicate<String> wasSkipped = key -> check.unlisted().containsKey(ObjectKeys.partitionOf(key));
+        before.getDamageList().stream()
+                .filter(damage -> wasSkipped.test(damage.getKey()))
+                .forEach(damage -> found.putIfAbsent(damage.getKey(), damage));
+        List<ObjectDamage> sorted = found.values().stream()
+                .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
+                        .thenComparing(ObjectDamage::getLastSequence)
+                        .reversed()
+                        .thenComparing(ObjectDamage::getKey))
+                .toList();
+        ObjectDamage.Builder overflow = check.overflow().toBuilder();
+        sorted.stream().skip(MAX_DAMAGE).forEach(damage -> merge(overflow, damage));
+        if (overflow.getNeedsReading()) {
+            scrub.setOverflowPredatesRead(false);
+        }
+        boolean hasCoveredOverflow = isComplete
+                && check.unlisted().isEmpty()
+                && !scrub.getOverflow().getNeedsReading()
+                && scrub.getOverflow().equals(before.getOverflow());
+        if (scrub.hasOverflow() && !hasCoveredOverflow) {
+            merge(overflow, scrub.getOverflow());
+        }
+        List<String> suspects = scrub.getSuspectsList().stream()
+                .filter(key -> !before.getSuspectsList().contains(key) || wasSkipped.test(key))
+                .toList();
+        scrub.clearDamage()
+                .addAllDamage(sorted.subList(0, Math.min(sorted.size(), MAX_DAMAGE)))
+                .clearSuspects()
+                .addAllSuspects(suspects);
+        return check.addRepairs(overflow.getProblem().isEmpty() ? scrub.clearOverflow() : scrub.setOverflow(overflow));
+    }
+
+    /** Marks a backup as damaged until the next check has found the objects that it lacks. */
+    static ScrubState.Builder addDamagedBackup(ScrubState.Builder scrub, BackupManifest manifest) {
+        merge(
+                scrub.getOverflowBuilder(),
+                ObjectDamage.newBuilder()
+                        .setFirstSequence(manifest.getSequence())
+                        .setLastSequence(manifest.getSequence())
+                        .build());
+        return scrub;
+    }
+
+    /** The sum affects every backup between the oldest and the newest one that a part affects. */
+    static void merge(ObjectDamage.Builder sum, ObjectDamage part) {
+        if (part.getLastSequence() > 0) {
+            sum.setFirstSequence(
+                            sum.getLastSequence() == 0
+                                    ? part.getFirstSequence()
+                                    : Math.min(sum.getFirstSequence(), part.getFirstSequence()))
+                    .setLastSequence(Math.max(sum.getLastSequence(), part.getLastSequence()));
+        }
+        sum.setProblem("further objects are missing or corrupt")
+                .setOnlyCopy(sum.getOnlyCopy() || part.getOnlyCopy())
+                .setNeedsReading(sum.getNeedsReading() || part.getNeedsReading());
+    }
+}

@@ -1,0 +1,253 @@
+package dev.balsa.broker.backup;
+
+/**
+ * Checks the objects of a {@link StoreWalk}, repairs the damaged ones, and collects those that stay damaged. Control
+ * thread only, and for one use.
+ */
+final class StoreCheck implements StoreWalk.Visitor {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreCheck.class);
+    private static final int WIDTH = 2;
+    private static final int MAX_FINDINGS = 10_000;
+
+    /** From this many tiered objects on, a listing costs less than a request for each. */
+    private static final int MIN_LISTED = 50;
+
+    /**
+     * @param partitions selects by {@code <topic id>/<partition>}
+     * @param reads selects the keys to download; the other objects only have to exist with their sizes
+     * @param isWanted ends the check once it is false
+     * @param onChecked gets the bytes that the check of an object has downloaded
+     */
+    record Scope(Predicate<String> partitions, Predicate<String> reads, BooleanSupplier isWanted, LongConsumer onChecked) {}
+
+    private final BackupDependencies broker;
+    private final Scope scope;
+    private final ObjectRepair repair;
+    private final StoreWalk walk;
+    private final Map<String, ObjectDamage.Builder> findings = new LinkedHashMap<>();
+    private final Set<String> damagedPartitions = new HashSet<>();
+    private final Set<String> surviving = new HashSet<>();
+ private final Set<String> unwanted = new HashSet<>();
+    private final ObjectDamage.Builder overflow = ObjectDamage.newBuilder();
+    private long candidateSequence;
+    private long repaired;
+    private String repairedProblem = "";
+
+    StoreCheck(BackupDependencies broker, Scope scope) {
+        this.broker = broker;
+        this.scope = scope;
+        this.repair = new ObjectRepair(broker);
+        this.walk = new StoreWalk(broker, this, WIDTH);
+    }
+
+    /** Checks the tiered topics and all backups. */
+    CompletableFuture<?> all() {
+        List<BackupManifest> backups = broker.metadata().image().backups().backups();
+        return walk.topics().thenCompose(_ -> walk.backups(backups));
+    }
+
+    /** Checks a backup that has yet to be published. */
+    CompletableFuture<?> candidate(BackupManifest manifest) {
+        candidateSequence = manifest.getSequence();
+        return walk.backups(List.of(manifest));
+    }
+
+    /** Checks the objects of a backup that another one lacks. */
+    CompletableFuture<?> difference(BackupManifest manifest, BackupManifest other) {
+        return walk.skip(other).thenCompose(_ -> walk.backups(List.of(manifest)));
+    }
+
+    List<ObjectDamage> findings() {
+        return findings.values().stream().map(ObjectDamage.Builder::build).toList();
+    }
+
+    /** Sums up further findings; the default instance if there are none. */
+    ObjectDamage overflow() {
+        return overflow.build();
+    }
+
+    Map<String, Failure> unlisted() {
+        return walk.unlisted();
+    }
+
+    /** Adds the repairs, so that health warns of them. */
+    ScrubState.Builder addRepairs(ScrubState.Builder scrub) {
+        return repaired == 0
+                ? scrub
+                : scrub.setRepaired(scrub.getRepaired() + repaired)
+                        .setRepairedProblem(repairedProblem)
+                        .setRepairedAtMs(broker.clusterClock().now().estimateMs());
+    }
+
+    boolean hasRepaired() {
+        return repaired > 0;
+    }
+
+    @Override
+    public boolean wants(long sequence, String partition) {
+        return partition.isEmpty() || scope.partitions.test(partition);
+    }
+
+    @Override
+    public boolean revisits(String partition) {
+        return damagedPartitions.contains(partition);
+    }
+
+    @Override
+    public CompletableFuture<?> visit(long sequence, List<NeededObject> objects, Set<String> shared) {
+        List<NeededObject> fresh = new ArrayList<>();
+        for (NeededObject needed : objects) {
+            ObjectDamage.Builder known = findings.get(needed.key());
+            if (known != null && !surviving.contains(needed.key())) {
+                addBackup(known, sequence);
+            } else if (known == null && (!shared.contains(needed.key()) || unwanted.remove(needed.key()))) {
+                fresh.add(needed);
+            }
+        }
+        return listed(fresh).thenCompose(present -> {
+            fresh.removeIf(needed -> !scope.reads.test(needed.key())
+                    && present.contains(new ObjectStore.Listed(needed.key(), needed.object().getSizeBytes())));
+            // An index is rebuilt from its segment, so that is repaired first.
+            Map<Boolean, List<NeededObject>> isIndex =
+                    fresh.stream().collect(Collectors.partitioningBy(needed -> needed.role() == NeededObject.Role.INDEX));
+            return check(sequence, isIndex.getOrDefault(false, List.of()))
+                    .thenCompose(_ -> check(sequence, isIndex.getOrDefault(true, List.of())));
+        });
+    }
+
+    @Override
+    public CompletableFuture<?> visitManifest(BackupManifest manifest) {
+        if (manifest.getSequence() == candidateSequence) {
+            return CompletableFuture.completedFuture(null);
+        }
+        byte[] content = StoredObjects.encode(manifest);
+        String key = broker.objects().keys().manifest(manifest.getBackup().getBackupId());
+        // A copy of this cluster must not bring back what the original has deleted.
+        Function<NeededObject, CompletableFuture<ObjectRepair.Outcome>> upload = needed -> new StoreOwnership(broker)
+                .requireOwner()
+                .thenCompose(_ -> repair.upload(needed.object(), ByteString.copyFrom(content)))
+                .exceptionally(_ -> ObjectRepair.Outcome.SURVIVES);
+        return broker.thread()
+                .inBatches(
+                        NeededObject.ofCluster(StoredObjects.describe(key, content)).copies().toList(),
+                        1,
+                        needed -> check(manifest.getSequence(), needed, upload));
+    }
+
+    /** A listing may omit objects, so it only spares the requests for those that it has. */
+    private CompletableFuture<Set<ObjectStore.Listed>> listed(List<NeededObject> objects) {
+        List<String> keys = objects.stream()
+                .filter(needed -> needed.role() == NeededObject.Role.SEGMENT || needed.role() == NeededObject.Role.INDEX)
+                .map(NeededObject::key)
+                .filter(scope.reads.negate())
+                .toList();
+        if (keys.size() < MIN_LISTED) {
+            return CompletableFuture.completedFuture(Set.of());
+        }
+        String folder = keys.getFirst().substring(0, keys.getFirst().lastIndexOf('/') + 1);
+        return broker.store(ObjectStorage.Pool.SCRUB, store -> Set.copyOf(StoredObjects.list(store, folder)));
+    }
+
+    private CompletableFuture<?> check(long sequence, List<NeededObject> objects) {
+        return broker.thread().inBatches(objects, WIDTH, needed -> check(sequence, needed, repair::repair));
+    }
+
+    private CompletableFuture<Void> check(
+            long sequence, NeededObject needed, Function<NeededObject, CompletableFuture<ObjectRepair.Outcome>> remedy) {
+        if (!scope.isWanted.getAsBoolean()) {
+            return Futures.failed(Failures.noLeader("this broker no longer checks the object store"));
+        }
+        boolean reads = scope.reads.test(needed.key()) || needed.role() == NeededObject.Role.METADATA;
+        return broker.store(ObjectStorage.Pool.SCRUB, store -> inspect(store, needed, reads)).thenCompose(damage -> {
+            scope.onChecked.accept(reads ? needed.object().getSizeBytes() : 0);
+            return damage.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : isNeeded(sequence, needed)
+                            .thenCompose(isNeeded -> isNeeded
+                                    ? remedy.apply(needed)
+                                            .thenAccept(outcome -> onOutcome(sequence, needed, damage.get(), outcome))
+                                    : CompletableFuture.completedFuture(null));
+        });
+    }
+
+    /** Reads a corrupt object twice, since the fault may have been in the response. Blocks. */
+    private static Optional<ObjectDamage.Builder> inspect(ObjectStore store, NeededObject needed, boolean reads)
+            throws IOException {
+        if (StoredObjects.damage(store, needed.object(), reads).isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<String> absence = StoredObjects.damage(store, needed.object(), /* reads= */ false);
+        return (absence.isPresent() ? absence : StoredObjects.damage(store, needed.object(), reads))
+                .map(problem -> ObjectDamage.newBuilder()
+                        .setKey(needed.key())
+                        .setProblem(problem)
+                        .setTopic(needed.topic())
+                        .setPartition(needed.partition())
+                        .setStartOffset(needed.startOffset())
+                        .setEndOffset(needed.endOffset())
+                        .setNeedsReading(absence.isEmpty()));
+    }
+
+    /** The garbage collector may have deleted the object since the walk came to it. */
+    private CompletableFuture<Boolean> isNeeded(long sequence, NeededObject needed) {
+        MetadataImage image = broker.metadata().image();
+        String partition = ObjectKeys.partitionOf(needed.key());
+        CompletableFuture<Boolean> isNeeded = sequence == StoreWalk.TOPICS
+                ? ListedSegments.partition(image, partition)
+                        .map(found -> ListedSegments.ofLeader(broker, found)
+                                .thenApply(listed -> listed.keys().contains(needed.key())))
+                        .orElse(CompletableFuture.completedFuture(false))
+                : CompletableFuture.completedFuture(sequence == candidateSequence
+                        || image.backups().backups().stream().anyMatch(one -> one.getSequence() == sequence));
+        return isNeeded.thenApply(result -> {
+            if (!result) {
+                // An older backup may still need it.
+                unwanted.add(needed.key());
+                damagedPartitions.add(partition);
+            }
+            return result;
+        });
+    }
+
+    private void onOutcome(long sequence, NeededObject needed, ObjectDamage.Builder damage, ObjectRepair.Outcome outcome) {
+        if (outcome == ObjectRepair.Outcome.REPAIRED) {
+            LOG.warn("Uploaded an object again from an intact copy, because {}", damage.getProblem());
+            repaired++;
+            repairedProblem = damage.getProblem();
+            return;
+        }
+        if (outcome == ObjectRepair.Outcome.SURVIVES) {
+            if (surviving.size() >= MAX_FINDINGS / 2) {
+ return;
+ }
+ surviving.add(needed.key());
+        } else if (needed.role() == NeededObject.Role.INDEX) {
+            // Only a damaged segment has no index, and that is the finding.
+            broker.objects().suspect(ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey());
+            return;
+        } else if (ObjectKeys.otherCopy(needed.key()).filter(needed.key()::startsWith).isPresent()) {
+            // Both copies are lost, and the first one is the finding.
+            return;
+        } else {
+            addBackup(damage.setOnlyCopy(outcome == ObjectRepair.Outcome.LOST_ONLY_COPY), sequence);
+        }
+        damagedPartitions.add(ObjectKeys.partitionOf(needed.key()));
+        if (findings.size() < MAX_FINDINGS) {
+            findings.put(needed.key(), damage);
+        } else {
+            // It is not remembered, so any older backup may share it.
+            ScrubChanges.merge(overflow, damage.setFirstSequence(1).setLastSequence(sequence == StoreWalk.TOPICS ? newestSequence() : sequence).build());
+        }
+    }
+
+    private long newestSequence() {
+        List<BackupManifest> backups = broker.metadata().image().backups().backups();
+        return backups.isEmpty() ? 0 : backups.getFirst().getSequence();
+    }
+
+    private static void addBackup(ObjectDamage.Builder damage, long sequence) {
+        if (sequence != StoreWalk.TOPICS) {
+            damage.setFirstSequence(sequence).setLastSequence(Math.max(sequence, damage.getLastSequence()));
+        }
+    }
+}

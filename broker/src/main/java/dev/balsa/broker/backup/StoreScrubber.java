@@ -1,0 +1,256 @@
+package dev.balsa.broker.backup;
+
+/**
+ * Scrubs the object store, on the active controller. A <em>check</em> looks for missing objects, repairs them, and
+ * commits what stays damaged. A <em>read</em> downloads everything, slowly, and leaves what it finds to the next check.
+ * Control thread only, unless noted.
+ */
+public final class StoreScrubber {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreScrubber.class);
+    private static final long MIN_CHECK_INTERVAL_MS = 60_000;
+    private static final long MIN_RECHECK_INTERVAL_MS = 5_000;
+    private static final long MIN_RETRY_MS = 500;
+
+    /** A check of everything takes a two-hundredth of the time, which is about one request per second. */
+    private static final int CHECK_PAUSE_FACTOR = 200;
+
+    private static final int RECHECK_PAUSE_FACTOR = 20;
+    private static final int FAILURES_BEFORE_REPORT = 5;
+    private static final long REPAIR_WARNING_MS = Duration.ofDays(1).toMillis();
+
+    /** One kind of pass, with its retries and its progress. */
+    private final class Activity {
+        private Future<?> pass = CompletableFuture.completedFuture(null);
+        private long notBeforeNanos = broker.clock().nanos();
+        private int failures;
+        private volatile String error = "";
+        private volatile boolean isReported;
+        private final AtomicLong objects = new AtomicLong();
+        private final AtomicLong bytes = new AtomicLong();
+
+        boolean isReady() {
+            return pass.isDone() && hasPassed(notBeforeNanos);
+        }
+
+        void onChecked(long sizeBytes) {
+            objects.incrementAndGet();
+            bytes.addAndGet(sizeBytes);
+        }
+
+        void start(Futures.Start<Void> operation) {
+            pass = broker.thread().adopt(Futures.attempt(operation)).whenComplete((_, thrown) -> {
+                objects.set(0);
+                bytes.set(0);
+                failures = thrown == null ? 0 : failures + 1;
+                error = thrown == null ? "" : Futures.failure(thrown).message();
+                isReported = failures >= FAILURES_BEFORE_REPORT;
+                notBeforeNanos = after(Math.min(MIN_CHECK_INTERVAL_MS, MIN_RETRY_MS << Math.min(failures, 20)) / 2);
+                if (failures == FAILURES_BEFORE_REPORT) {
+                    LOG.warn("The scrub of the object store keeps failing: {}", error);
+                }
+            });
+        }
+    }
+
+    private final BackupDependencies broker;
+    private final Suspects suspects;
+    private volatile Activity checks;
+    private volatile Activity reads;
+    private int term;
+    private long checkDueNanos;
+    private long recheckDueNanos;
+    private List<BackupManifest> checkedBackups = List.of();
+    private long countedVersion = -1;
+    private boolean hasTieredTopics;
+
+    /** The last read, which a retry continues unless an operator has requested another since. */
+    private @Nullable StoreRead read;
+
+    private long readRequest;
+
+    public StoreScrubber(BackupDependencies broker, Suspects suspects) {
+        this.broker = broker;
+        this.suspects = suspects;
+        this.checks = new Activity();
+        this.reads = new Activity();
+    }
+
+    /** Why the recent passes have failed, or an empty string. Thread-safe. */
+    public String failure() {
+        return Stream.of(checks, reads)
+                .filter(activity -> activity.isReported)
+                .map(activity -> "the objects of tiered topics and backups are not being checked: " + activity.error)
+                .findFirst()
+                .orElse("");
+    }
+
+    /** Thread-safe. */
+    ScrubStatus status(BackupState state) {
+        Activity running = state.scrub().hasCursor() ? reads : checks;
+        var findings = new ScrubFindings(state);
+        return ScrubStatus.newBuilder()
+                .setCompleted(state.scrub().getCompleted())
+                .setReadTimeMs(state.scrub().getReadAtMs())
+                .setRepairedObjects(state.scrub().getRepaired())
+                .setCheckedObjects(running.objects.get())
+                .setCheckedBytes(running.bytes.get())
+                .setError(running.error)
+                .addAllDamage(findings.lostRecords())
+                .addAllDamage(Stream.of(findings.damagedBackups(), findings.unrepaired())
+                        .flatMap(Optional::stream)
+                        .toList())
+                .build();
+    }
+
+    /** Starts the passes that are due. */
+    public void tick() {
+        suspects.tick();
+        MetadataImage image = broker.metadata().image();
+        if (broker.controller().leadingTerm() != term) {
+            term = broker.controller().leadingTerm();
+            checks = new Activity();
+            reads = new Activity();
+            read = null;
+            checkDueNanos = broker.clock().nanos();
+            recheckDueNanos = checkDueNanos;
+        }
+        if (term == 0 || broker.objects().url().isEmpty() || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
+            return;
+        }
+        if (countedVersion != image.version()) {
+            countedVersion = image.version();
+            hasTieredTopics = image.hasTieredTopics();
+        }
+        ScrubState scrub = image.backups().scrub();
+        boolean hasObjects = hasTieredTopics || !image.backups().backups().isEmpty();
+        if (hasObjects || !scrub.equals(ScrubState.getDefaultInstance())) {
+            if (reads.isReady() && isReadDue(scrub)) {
+                reads.start(() -> read(scrub));
+            }
+            if (checks.isReady()) {
+                checkIfDue(image.backups());
+            }
+        }
+    }
+
+    private boolean isReadDue(ScrubState scrub) {
+        ClusterTime now = broker.clusterClock().now();
+        return scrub.hasCursor()
+                || scrub.getReadRequested()
+                || (scrub.getOverflow().getNeedsReading() && scrub.getDamageCount() < ScrubChanges.MAX_DAMAGE)
+                || now.estimateMs() - scrub.getReadAtMs() >= intervalMs()
+                || scrub.getReadAtMs() > now.plausibleUntilMs();
+    }
+
+    private CompletableFuture<Void> read(ScrubState scrub) {
+        long request = scrub.getRequested();
+        int startTerm = term;
+        // A quick request leaves the cursor, and any other resets it.
+        Predicate<ScrubStateOrBuilder> isCurrent = now -> now.getRequested() == request || !now.getReadRequested();
+        Function<UnaryOperator<ScrubState.Builder>, CompletableFuture<Void>> commit =
+                change -> change(now -> isCurrent.test(now) ? change.apply(now) : now);
+        ScrubCursor first = StoreRead.position(StoreWalk.TOPICS, "", "");
+        StoreRead failed = read;
+        ScrubCursor start = !scrub.hasCursor()
+                ? first
+                : failed != null && readRequest == request ? failed.cursor() : scrub.getCursor();
+        var scope = new StoreCheck.Scope(
+                _ -> true,
+                _ -> true,
+                () -> term == startTerm && isCurrent.test(broker.metadata().image().backups().scrub()),
+                reads::onChecked);
+        var pass = new StoreRead(broker, suspects, scope, start, cursor -> commit.apply(now -> now.setCursor(cursor)));
+        read = pass;
+        readRequest = request;
+        CompletableFuture<Void> begun = scrub.hasCursor()
+                ? CompletableFuture.completedFuture(null)
+                : commit.apply(now -> now.setCursor(first).setOverflowPredatesRead(true));
+        return begun.thenCompose(_ -> pass.run()).thenCompose(_ -> commit.apply(now -> {
+            if (now.getOverflowPredatesRead() && now.hasOverflow()) {
+                // All that is left to know about it shows without downloads.
+                now.getOverflowBuilder().clearNeedsReading();
+            }
+            return now.clearCursor()
+                    .clearReadRequested()
+                    .setReadAtMs(broker.clusterClock().now().estimateMs());
+        }));
+    }
+
+    private void checkIfDue(BackupState state) {
+        ScrubState scrub = state.scrub();
+        boolean isRequested = scrub.getRequested() > scrub.getCompleted() && !scrub.getReadRequested();
+        boolean isRecheckDue = (scrub.getDamageCount() > 0 || scrub.hasOverflow())
+                && (hasPassed(recheckDueNanos) || !state.backups().equals(checkedBackups));
+        boolean isComplete = isRequested || hasPassed(checkDueNanos) || (isRecheckDue && scrub.hasOverflow());
+        if (isComplete || isRecheckDue || scrub.getSuspectsCount() > 0) {
+            checkedBackups = state.backups();
+            checks.start(() -> check(scrub, isComplete, isRequested));
+        }
+    }
+
+    private CompletableFuture<Void> check(ScrubState before, boolean isComplete, boolean isRequested) {
+        int startTerm = term;
+        long startNanos = broker.clock().nanos();
+        Set<String> keys = ScrubChanges.keys(before);
+        Set<String> partitions = keys.stream().map(ObjectKeys::partitionOf).collect(Collectors.toSet());
+        var check = new StoreCheck(
+                broker,
+                new StoreCheck.Scope(
+                        name -> isComplete || partitions.contains(name),
+                        keys::contains,
+                        () -> term == startTerm,
+                        checks::onChecked));
+        return check.all()
+                .thenCompose(_ -> change(scrub -> {
+                    boolean ends = isRequested && check.unlisted().isEmpty();
+                    long repairAgeMs = broker.clusterClock().now().estimateMs() - scrub.getRepairedAtMs();
+                    if (Math.abs(repairAgeMs) >= REPAIR_WARNING_MS
+                            || (ends && scrub.getRepairedAtMs() < scrub.getRequestedAtMs())) {
+                        scrub.clearRepaired().clearRepairedProblem().clearRepairedAtMs();
+                    }
+                    return ScrubChanges.conclude(
+                            ends ? scrub.setCompleted(before.getRequested()) : scrub, before, check, isComplete);
+                }))
+                .thenCompose(_ -> {
+                    logNewFindings(check, before);
+                    if (!check.unlisted().isEmpty()) {
+                        return Futures.failed(check.unlisted().values().iterator().next());
+                    }
+                    long tookMs = broker.millisSince(startNanos);
+                    recheckDueNanos = after(Math.max(MIN_RECHECK_INTERVAL_MS, RECHECK_PAUSE_FACTOR * tookMs));
+                    if (isComplete) {
+                        checkDueNanos = after(Math.max(MIN_CHECK_INTERVAL_MS, CHECK_PAUSE_FACTOR * tookMs));
+                    }
+                    return CompletableFuture.completedFuture(null);
+                });
+    }
+
+    private static void logNewFindings(StoreCheck check, ScrubState before) {
+        Set<String> known =
+                before.getDamageList().stream().map(ObjectDamage::getKey).collect(Collectors.toSet());
+        check.findings().stream()
+                .filter(damage -> !before.hasOverflow() && !known.contains(damage.getKey()))
+                .forEach(damage -> LOG.error("The scrub could not repair an object: {}", damage.getProblem()));
+    }
+
+    /** Commits nothing unless the state changes. */
+    private CompletableFuture<Void> change(UnaryOperator<ScrubState.Builder> change) {
+        BackupState state = broker.metadata().image().backups();
+        return state.withScrub(change).revision() == state.revision()
+                ? CompletableFuture.completedFuture(null)
+                : broker.submit(new ControllerCommand.ChangeBackups(image -> image.backups().withScrub(change)));
+    }
+
+    /** Nothing waits for longer than the scrub's interval. */
+    private long after(long delayMs) {
+        return broker.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(Math.min(delayMs, intervalMs()));
+    }
+
+    private boolean hasPassed(long nanos) {
+        return broker.clock().nanos() - nanos >= 0;
+    }
+
+    private long intervalMs() {
+        return broker.config().get(BrokerKeys.OBJECT_STORE_SCRUB_INTERVAL_MS);
+    }
+}

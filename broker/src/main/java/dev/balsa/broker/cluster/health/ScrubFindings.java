@@ -1,0 +1,93 @@
+package dev.balsa.broker.cluster.health;
+
+/** Describes what the scrub of the object store has found, with the remedies. */
+public record ScrubFindings(BackupState state) {
+    private static final int MAX_NAMES = 3;
+
+    /** Returns one message for each partition that has lost records. */
+    public List<String> lostRecords() {
+        Map<String, List<ObjectDamage>> byPartition = new TreeMap<>();
+        for (ObjectDamage damage : state.scrub().getDamageList()) {
+            if (damage.getOnlyCopy()) {
+                byPartition.computeIfAbsent(partition(damage), _ -> new ArrayList<>()).add(damage);
+            }
+        }
+        List<String> messages = new ArrayList<>();
+        byPartition.values().forEach(lost -> messages.add(lostRecords(lost)));
+        if (state.scrub().getOverflow().getOnlyCopy()) {
+            messages.add("more tiered records were lost than health can list; it names the others once these are"
+                    + " repaired or deleted, and a scrub has ended");
+        }
+        return messages;
+    }
+
+    private String lostRecords(List<ObjectDamage> lost) {
+        ObjectDamage first = lost.getFirst();
+        long endOffset = lost.stream().mapToLong(ObjectDamage::getEndOffset).max().orElseThrow();
+        List<String> backups = backups(lost);
+        return partition(first) + " has lost the offsets "
+                + abbreviate(lost.stream().map(ScrubFindings::offsets).toList())
+                + (backups.isEmpty() ? "" : ", and so have the backups " + abbreviate(backups)) + ": "
+                + first.getProblem()
+                + "; put the objects back from a copy or the former location of the store, or else give up all records before them with `balsa topic delete-records "
+                + first.getTopic() + " --partition " + first.getPartition() + " --before " + endOffset + "`";
+    }
+
+    /** Describes the backups that cannot be restored in full. */
+    public Optional<String> damagedBackups() {
+        List<ObjectDamage> all = Stream.concat(
+                        state.scrub().getDamageList().stream(), Stream.of(state.scrub().getOverflow()))
+                .filter(damage -> !backups(List.of(damage)).isEmpty())
+                .toList();
+        if (all.isEmpty()) {
+            return Optional.empty();
+        }
+        List<String> losses = all.stream()
+                .map(damage -> damage.getTopic().isEmpty()
+                        ? damage.getProblem()
+                        : "offsets " + offsets(damage) + " of " + partition(damage) + ", as " + damage.getProblem())
+                .toList();
+        return Optional.of("the backups " + abbreviate(backups(all)) + " cannot be restored in full: "
+                + abbreviate(losses)
+                + "; put the objects back, or run `balsa backup create` and then delete these backups. `balsa backup describe` lists what each one lacks");
+    }
+
+    /** Describes the damage that has cost no records and no backup so far. */
+    public Optional<String> unrepaired() {
+        return state.scrub().getDamageList().stream()
+                .filter(damage -> !damage.getOnlyCopy() && damage.getLastSequence() == 0)
+                .findFirst()
+                .map(damage -> damage.getProblem() + ". Its content survives, but it has not been uploaded again yet;"
+                        + " check that the object store accepts writes");
+    }
+
+    /** A store that has lost objects may lose the next ones, which may have no copy. */
+    Optional<String> repaired() {
+        return state.scrub().getRepaired() == 0
+                ? Optional.empty()
+                : Optional.of("the object store had lost " + state.scrub().getRepaired()
+                        + " objects of topics or backups, which were uploaded again from intact copies (the last: "
+                        + state.scrub().getRepairedProblem()
+                        + "); find the cause. This warning ends after a day, or with a clean `balsa backup scrub`");
+    }
+
+    private List<String> backups(List<ObjectDamage> damage) {
+        return state.backups().stream()
+                .filter(manifest -> damage.stream().anyMatch(one -> BackupState.affects(one, manifest)))
+                .map(manifest -> manifest.getBackup().getBackupId())
+                .toList();
+    }
+
+    private static String partition(ObjectDamage damage) {
+        return new PartitionId(damage.getTopic(), damage.getPartition()).toString();
+    }
+
+    private static String offsets(ObjectDamage damage) {
+        return damage.getStartOffset() + " to " + Math.max(damage.getStartOffset(), damage.getEndOffset() - 1);
+    }
+
+    private static String abbreviate(List<String> names) {
+        return String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES)))
+                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+    }
+}

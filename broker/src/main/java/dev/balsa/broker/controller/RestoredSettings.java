@@ -1,0 +1,107 @@
+package dev.balsa.broker.controller;
+
+/**
+ * Adds the users, ACLs, quotas and options of a backup, and removes them again if its restore fails. The job has a
+ * hash of each one that it adds, so whatever an administrator sets meanwhile stays.
+ */
+public record RestoredSettings(MetadataImage image) {
+    private static final int MAX_REMOVALS = 1_000;
+
+    /** Returns the hashes of the settings that the cluster lacks. */
+    public List<Long> missing(List<MetadataRecord> settings) {
+        List<Long> hashes = new ArrayList<>();
+        for (MetadataRecord setting : settings) {
+            if (setting instanceof MetadataRecord.ConfigsChanged options) {
+                missing(options).forEach((name, value) -> hashes.add(hash(options.scope(), name, value)));
+            } else if (setting instanceof MetadataRecord.SecurityChanged change && isMissing(change)) {
+                hashes.add(hash(change.entry()));
+            }
+        }
+        return hashes;
+    }
+
+    Stream<MetadataRecord> add(MetadataRecord setting) {
+        if (setting instanceof MetadataRecord.ConfigsChanged options) {
+            SortedMap<String, String> merged = missing(options);
+            merged.putAll(image.configs(options.scope()));
+            return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
+        }
+        return setting instanceof MetadataRecord.SecurityChanged change && isMissing(change)
+                ? Stream.of(setting)
+                : Stream.empty();
+    }
+
+    /** With the original's schedule, a drill would add backups of old records to the store as the newest ones. */
+    private SortedMap<String, String> missing(MetadataRecord.ConfigsChanged options) {
+        SortedMap<String, String> missing = new TreeMap<>(options.configs());
+        DynamicOptions.OF_BACKUPS.forEach(missing::remove);
+        image.configs(options.scope()).keySet().forEach(missing::remove);
+        return missing;
+    }
+
+    private boolean isMissing(MetadataRecord.SecurityChanged change) {
+        return !image.security().entries().containsKey(change.entry().key());
+    }
+
+    /** Removes as many of the job's settings as fit into an entry, and forgets their hashes after the last. */
+    List<MetadataRecord> remove(StoredBackupJob job) {
+        if (job.getAddedSettingsCount() == 0) {
+            return List.of();
+        }
+        Set<Long> added = Set.copyOf(job.getAddedSettingsList());
+        List<MetadataRecord> records = new ArrayList<>(securityRemovals(added));
+        image.dynamicConfigs().forEach((scope, options) -> {
+            SortedMap<String, String> kept = new TreeMap<>(options.configs());
+            if (kept.entrySet().removeIf(option -> added.contains(hash(scope, option.getKey(), option.getValue())))) {
+                records.add(new MetadataRecord.ConfigsChanged(scope, kept));
+            }
+        });
+        if (records.size() > MAX_REMOVALS) {
+            return records.subList(0, MAX_REMOVALS);
+        }
+        records.add(forget(job));
+        return records;
+    }
+
+    /** Keeps the job's settings for good. */
+    MetadataRecord forget(StoredBackupJob job) {
+        return new MetadataRecord.BackupsChanged(
+                image.backups().withJob(job.toBuilder().clearAddedSettings().build()));
+    }
+
+    /** Removes nothing if an administrator has meanwhile come to rely on a restored user or ACL. */
+    private List<MetadataRecord> securityRemovals(Set<Long> added) {
+        List<MetadataRecord> removals = image.security().entries().values().stream()
+                .filter(entry -> added.contains(hash(entry)))
+                // No ACL that allows something is left without those that limit it.
+                .sorted(Comparator.comparing(entry -> entry instanceof Acl acl && acl.permission() == AclPermission.DENY))
+                .<MetadataRecord>map(entry -> new MetadataRecord.SecurityChanged(entry, true))
+                .toList();
+        SecurityImage after = new ImageBuilder(image).applyAll(removals).image().security();
+        boolean wasBootstrapped = after.entries().values().stream().anyMatch(SecurityEntry.Bootstrapped.class::isInstance);
+        return wasBootstrapped && hasAdministrator(image.security()) && !hasAdministrator(after) ? List.of() : removals;
+    }
+
+    private boolean hasAdministrator(SecurityImage security) {
+        Set<String> removedUsers = image.security().users().stream()
+                .filter(user -> security.user(user.name()) == null)
+                .map(user -> "User:" + user.name())
+                .collect(Collectors.toSet());
+        return security.acls().stream()
+                .anyMatch(acl -> acl.type() == ResourceType.CLUSTER
+                        && !removedUsers.contains(acl.principal())
+                        && security.allows(acl.principal(), acl.host(), AclOperation.ALTER, Resource.CLUSTER));
+    }
+
+    private static long hash(ConfigScope scope, String name, String value) {
+        return hash(new MetadataRecord.ConfigsChanged(scope, new TreeMap<>(Map.of(name, value))));
+    }
+
+    private static long hash(SecurityEntry entry) {
+        return hash(new MetadataRecord.SecurityChanged(entry, false));
+    }
+
+    private static long hash(MetadataRecord setting) {
+        return UUID.nameUUIDFromBytes(MetadataRecordCodec.encode(setting)).getLeastSignificantBits();
+    }
+}
