@@ -1,5 +1,14 @@
 package dev.balsa.log;
 
+import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.segment.DetachedSegment;
+import dev.balsa.raft.log.Entry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+
 /**
  * What follows from the {@code .log} file of a closed segment, wherever that is stored.
  *

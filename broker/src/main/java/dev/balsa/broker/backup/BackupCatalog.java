@@ -5,20 +5,32 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.internal.v1.MetadataBackup;
+import dev.balsa.proto.internal.v1.TopicBackup;
+import dev.balsa.proto.internal.v1.TopicDefinition;
 import dev.balsa.proto.v1.Backup;
-import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.DescribeBackupResponse;
+import dev.balsa.proto.v1.ListBackupsResponse;
 import dev.balsa.proto.v1.ObjectProblem;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Finds backups: this cluster's in the metadata, and all others by their manifests in an object store. Thread-safe;
  * futures complete on the control thread.

@@ -1,11 +1,14 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
-import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -13,7 +16,6 @@ import dev.balsa.proto.v1.BackupJobState;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.error.Failure;
@@ -10,6 +9,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;

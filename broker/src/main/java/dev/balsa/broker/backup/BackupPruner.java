@@ -1,5 +1,22 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Deletes the scheduled backups that have expired, on the active controller. It first reads the objects of a surviving
  * backup that those lack, so it never deletes the last one that can be restored. Control thread only.

@@ -8,7 +8,6 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.time.ClusterTime;
-import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;

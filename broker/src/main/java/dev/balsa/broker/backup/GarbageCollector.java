@@ -10,6 +10,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.CommittedLogStart;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

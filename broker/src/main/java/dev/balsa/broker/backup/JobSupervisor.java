@@ -1,11 +1,15 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

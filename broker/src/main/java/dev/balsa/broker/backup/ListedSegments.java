@@ -1,5 +1,24 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * The tiered segments of a partition, according to one replica.
  *

@@ -1,5 +1,15 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.LostRange;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Collects what a backup or restore lacks, and joins adjacent ranges. Not thread-safe. */
 public final class LostRanges {
     private static final Logger LOG = LoggerFactory.getLogger(LostRanges.class);

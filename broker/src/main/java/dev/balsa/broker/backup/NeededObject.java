@@ -1,5 +1,24 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.proto.internal.v1.BackupChunk;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.PartitionBackupSummary;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.internal.v1.TopicBackup;
+import dev.balsa.proto.v1.LostRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
 /**
  * An object that a topic or a backup needs, and the records that depend on it.
  *

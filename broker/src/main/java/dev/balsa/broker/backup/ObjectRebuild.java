@@ -1,5 +1,21 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupChunk;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
 /** Rebuilds a damaged object from other objects of its store. Only its checksum decides that this has worked. Blocks. */
 public record ObjectRebuild(ObjectStore store) {
     private static final int MAX_OTHER_BACKUPS = 100;

@@ -1,5 +1,15 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.proto.internal.v1.RepairObjectRequest;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
 /** Uploads a damaged object again from any intact copy, or else determines what its loss means. Control thread only. */
 record ObjectRepair(BackupDependencies broker) {
     /** What has become of a damaged object. */

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;

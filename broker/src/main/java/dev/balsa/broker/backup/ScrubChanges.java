@@ -1,5 +1,21 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ScrubState;
+import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /** Changes the state of the scrub, and keeps it small. */
 final class ScrubChanges {
     static final int MAX_DAMAGE = 64;

@@ -1,5 +1,35 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStoreFailures;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.backup.LocalChunks;
+import dev.balsa.broker.partition.tiering.RemoteListing;
+import dev.balsa.broker.partition.tiering.SegmentUploader;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.proto.internal.v1.FindObjectResponse;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
+import dev.balsa.proto.internal.v1.RepairObjectRequest;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
 /** One broker's part in checking and repairing the object store. Thread-safe and non-blocking. */
 public record StoreAgent(
         ObjectStorage objects, Replicas replicas, LogDirectories logs, Controller controller, ControlThread thread, MonotonicClock clock) {

@@ -1,5 +1,34 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ScrubState;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Checks the objects of a {@link StoreWalk}, repairs the damaged ones, and collects those that stay damaged. Control
  * thread only, and for one use.

@@ -1,5 +1,11 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
+import dev.balsa.proto.internal.v1.RepairObjectRequest;
+import dev.balsa.raft.RaftGroupId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
 /** Calls the {@link StoreAgent} of any broker, including this one. Thread-safe; the futures fail after a timeout. */
 public interface StorePeers {
     /** Whether a call would only wait for its timeout. */

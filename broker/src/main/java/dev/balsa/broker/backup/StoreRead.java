@@ -1,5 +1,19 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ScrubCursor;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
 /**
  * Downloads and verifies the objects of a {@link StoreWalk} one by one, at the configured rate, and reports the damaged
  * ones as suspects. It continues after a cursor, because a pass can take days. Control thread only, and for one use.

@@ -1,5 +1,37 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.cluster.health.ScrubFindings;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ScrubCursor;
+import dev.balsa.proto.internal.v1.ScrubState;
+import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
+import dev.balsa.proto.v1.ScrubStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Scrubs the object store, on the active controller. A <em>check</em> looks for missing objects, repairs them, and
  * commits what stays damaged. A <em>read</em> downloads everything, slowly, and leaves what it finds to the next check.

@@ -1,5 +1,29 @@
 package dev.balsa.broker.backup;
 
+import com.google.protobuf.Parser;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
 /**
  * Visits the objects of the tiered topics, and then those of each backup from the newest. Backups share objects with
  * their neighbors, so comparing each with the previous one visits an object about once, in the memory of one

@@ -1,5 +1,11 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.objectstore.ObjectKeys;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
 /** The objects that reads on this broker have found damaged, until the active controller knows of them. Thread-safe. */
 public final class Suspects {
     private static final int MAX_KEYS = 1_000;

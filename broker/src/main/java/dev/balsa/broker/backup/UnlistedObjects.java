@@ -1,5 +1,20 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.objectstore.ListingPages;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.log.io.ObjectStore;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
 /**
  * Finds the tiered objects of existing partitions that no replica lists or ever will: those of a topic whose tiering was
  * turned off, and uploads that were never committed. Control thread only, and for one use.

@@ -2,6 +2,7 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
@@ -10,6 +11,7 @@ import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;

@@ -1,7 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

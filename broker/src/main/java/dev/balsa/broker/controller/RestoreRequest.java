@@ -1,11 +1,13 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** A change of the metadata by the restore of a backup. Each can be repeated safely. */
 public sealed interface RestoreRequest {
@@ -27,7 +29,19 @@ public sealed interface RestoreRequest {
             Map<String, String> defaults,
             Map<String, String> overrides,
             List<RestoreSource> sources,
-            List<QueueImage> queues) {}
+            List<QueueImage> queues) {
+        /** The value that an option has once the topic is restored. */
+        public String option(TopicOption option) {
+            return Stream.of(overrides, configs, defaults)
+                    .flatMap(options -> Stream.ofNullable(options.get(option.key())))
+                    .findFirst()
+                    .orElse(option.defaultText());
+        }
+
+        public boolean isTiered() {
+            return Boolean.parseBoolean(option(TopicOption.REMOTE_STORAGE_ENABLE).strip());
+        }
+    }
 
     /** Creates the topics that do not exist yet. */
     record CreateTopics(List<Topic> topics, boolean validateOnly) implements RestoreRequest {}

@@ -1,5 +1,30 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.security.access.Acl;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.AclPermission;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.security.access.ResourceType;
+import dev.balsa.broker.security.access.SecurityEntry;
+import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * Adds the users, ACLs, quotas and options of a backup, and removes them again if its restore fails. The job has a
  * hash of each one that it adds, so whatever an administrator sets meanwhile stays.

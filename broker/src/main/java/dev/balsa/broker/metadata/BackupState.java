@@ -5,17 +5,23 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.BackupsChanged;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
-import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
+import dev.balsa.proto.v1.BackupCondition;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.LostRange;
 import dev.balsa.proto.v1.RestoreBackupRequest;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /**
  * What the metadata log knows about backups, restores and the scrub. A backup exists until its deletion is committed
  * here, whatever the object store lists.

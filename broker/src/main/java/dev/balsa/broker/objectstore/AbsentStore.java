@@ -1,5 +1,10 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import java.io.IOException;
+import java.util.OptionalLong;
+
 /** Fails every call, on a broker without an object store. */
 public record AbsentStore(int brokerId) implements ObjectStore {
     @Override

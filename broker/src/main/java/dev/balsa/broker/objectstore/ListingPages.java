@@ -1,5 +1,11 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.log.io.ObjectStore;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
 /**
  * Follows the pages of one listing, which may repeat keys: rclone 1.73.3 starts again at the first key if the one that
  * it should continue after has been deleted. It uses only the server's continuation tokens and never {@code

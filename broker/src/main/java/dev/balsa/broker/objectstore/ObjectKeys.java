@@ -1,6 +1,9 @@
 package dev.balsa.broker.objectstore;
 
 import dev.balsa.log.RemoteSegment;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;

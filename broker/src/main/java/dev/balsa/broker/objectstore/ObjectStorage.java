@@ -1,6 +1,7 @@
 package dev.balsa.broker.objectstore;
 
 import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

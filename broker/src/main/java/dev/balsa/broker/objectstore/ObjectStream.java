@@ -1,5 +1,12 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
 /** Reads an object in ranges, and checks its size and checksum before it returns the last one. Not thread-safe. */
 final class ObjectStream extends InputStream {
     private static final int PART_BYTES = 4 << 20;

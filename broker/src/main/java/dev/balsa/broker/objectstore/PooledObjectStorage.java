@@ -1,5 +1,6 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import java.time.Duration;

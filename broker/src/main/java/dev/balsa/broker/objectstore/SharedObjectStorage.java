@@ -1,14 +1,18 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.log.io.ObjectStoreException.Kind;
+import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;

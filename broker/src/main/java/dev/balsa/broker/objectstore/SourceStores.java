@@ -1,5 +1,10 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.log.io.ObjectStore;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+
 /** The few other stores that backups were last read from. Thread-safe. */
 public final class SourceStores implements AutoCloseable {
     private static final int MAX_OPEN = 4;

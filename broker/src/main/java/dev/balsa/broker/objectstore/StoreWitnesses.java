@@ -1,5 +1,12 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.proto.internal.v1.FindObjectResponse;
+import dev.balsa.proto.internal.v1.StoredObject;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+
 /**
  * The other nodes, as far as they have a say in the object store. Thread-safe and non-blocking.
  *

@@ -3,9 +3,11 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.LogBoundary;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.producerstate.CapturedState;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.CompactedPrefix;
@@ -14,6 +16,7 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.raft.log.EntryId;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**

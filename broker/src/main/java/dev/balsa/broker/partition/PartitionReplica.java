@@ -40,6 +40,7 @@ import dev.balsa.broker.partition.queue.QueueHost;
 import dev.balsa.broker.partition.queue.QueuePath;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
+import dev.balsa.broker.partition.tiering.RemoteListing;
 import dev.balsa.broker.partition.tiering.ReplicaTiering;
 import dev.balsa.broker.partition.tiering.TieredReplica;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;

@@ -1,5 +1,27 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.backup.StoreAgent;
+import dev.balsa.broker.backup.StorePeers;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.FindObjectRequest;
+import dev.balsa.proto.internal.v1.FindObjectResponse;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsRequest;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
+import dev.balsa.proto.internal.v1.RepairObjectRequest;
+import dev.balsa.proto.internal.v1.RepairObjectResponse;
+import dev.balsa.proto.internal.v1.ReportSuspectsRequest;
+import dev.balsa.proto.internal.v1.ReportSuspectsResponse;
+import dev.balsa.proto.internal.v1.StorePeerServiceGrpc;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.raft.RaftGroupId;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.function.IntSupplier;
+
 /**
  * Sends requests about the object store to other nodes over gRPC, and to this one directly.
  *

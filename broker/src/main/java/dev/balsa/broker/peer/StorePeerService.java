@@ -1,5 +1,21 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.backup.StoreAgent;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.proto.internal.v1.FindObjectRequest;
+import dev.balsa.proto.internal.v1.FindObjectResponse;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsRequest;
+import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
+import dev.balsa.proto.internal.v1.RepairObjectRequest;
+import dev.balsa.proto.internal.v1.RepairObjectResponse;
+import dev.balsa.proto.internal.v1.ReportSuspectsRequest;
+import dev.balsa.proto.internal.v1.ReportSuspectsResponse;
+import dev.balsa.proto.internal.v1.StorePeerServiceGrpc;
+import dev.balsa.raft.RaftGroupId;
+import io.grpc.stub.StreamObserver;
+
 /** Serves {@link StoreAgent} on the peer listener. */
 public final class StorePeerService extends StorePeerServiceGrpc.StorePeerServiceImplBase {
     private final BrokerIdentity identity;

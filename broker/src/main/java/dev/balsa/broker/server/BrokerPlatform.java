@@ -8,6 +8,7 @@ import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;

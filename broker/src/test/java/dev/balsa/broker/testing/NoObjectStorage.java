@@ -1,5 +1,8 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.log.io.ObjectStoreException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

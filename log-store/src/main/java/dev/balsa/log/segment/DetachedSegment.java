@@ -1,6 +1,24 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.ScannedSegment;
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.membership.Configuration;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
+
 /** Reads and writes the {@code .log} file of a segment that belongs to no local log. */
 public final class DetachedSegment {
     /** Independent of any broker's settings, so that every broker rebuilds the same index from a file. */

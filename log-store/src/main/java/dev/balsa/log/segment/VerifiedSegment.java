@@ -2,7 +2,7 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.RemoteSegment;
-import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.ScannedSegment;
 import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.entry.CorruptEntryException;
 import java.io.IOException;

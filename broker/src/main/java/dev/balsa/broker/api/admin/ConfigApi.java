@@ -2,6 +2,7 @@ package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.config.BrokerConfig;
@@ -34,7 +35,10 @@ import dev.balsa.proto.v1.ListConfigResourcesResponse;
 import dev.balsa.proto.v1.OptionChange;
 import dev.balsa.proto.v1.OptionEntry;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** The options of topics, groups, brokers and loggers; see {@code config.proto}. Thread-safe and non-blocking. */

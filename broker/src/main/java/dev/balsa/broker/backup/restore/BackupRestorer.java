@@ -29,7 +29,7 @@ public record BackupRestorer(RestoreDependencies dependencies) implements Restor
                 .setTopicIdSeed(dependencies.ids().get().toString())
                 .build();
         var firstStep = new CompletableFuture<RestoreStep>();
-        var tasks = new RestoreTasks(dependencies) {
+        var tasks = new RestoreTasks(dependencies, job, /* writes= */ false) {
             @Override
             <T> CompletableFuture<T> run(Futures.Start<T> task) {
                 return firstStep.isDone()
@@ -48,18 +48,23 @@ public record BackupRestorer(RestoreDependencies dependencies) implements Restor
                             .thread()
                             .delay(MAX_CHECK_MS)
                             .thenRun(() -> firstStep.complete(RestoreStep.RESTORE_STEP_CHECK));
-                    var _ = new ObjectCheck(dependencies, tasks)
-                            .run(plan, _ -> {})
-                            .whenComplete((_, error) -> {
+                    RestoreBackupRequest request = job.getRestore();
+                    if (request.getDryRun() || request.getPartial() || request.getPastBackup()) {
+                        firstStep.complete(RestoreStep.RESTORE_STEP_CHECK);
+                    }
+                    var _ = new Salvage(dependencies, tasks, job, plan, (_, _) -> {})
+                            .run()
+                            .whenComplete((salvaged, error) -> {
                                 if (error == null) {
-                                    firstStep.complete(RestoreStep.RESTORE_STEP_SETTINGS);
+                                    // Only the job may stage objects.
+                                    firstStep.complete(salvaged.isEmpty() ? RestoreStep.RESTORE_STEP_SETTINGS : RestoreStep.RESTORE_STEP_CHECK);
                                 } else if (RetriedTasks.isPermanent(Futures.failure(error))) {
                                     firstStep.completeExceptionally(error);
                                 } else {
                                     firstStep.complete(RestoreStep.RESTORE_STEP_CHECK);
                                 }
                             });
-                    return firstStep.thenApply(step -> start(job, plan, step));
+                    return firstStep.thenApply(step -> start(job.toBuilder().setOmittedSchedule(RestoreChecks.omittedSchedule(plan, image)).build(), plan, step));
                 }))
                 .exceptionallyCompose(error -> Futures.failed(RestoreRunner.withRemedy(Futures.failure(error))));
     }

@@ -9,7 +9,6 @@ import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
 import dev.balsa.proto.internal.v1.GroupOffsetRow;
 import dev.balsa.proto.internal.v1.ImportRowsResponse;
@@ -45,7 +44,7 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
                     objects,
                     1,
                     object -> tasks.onStore(
-                                    store -> split(StoredObjects.read(store, object, CoordinatorRows.parser()), topic))
+                                    store -> split(store.read(object, CoordinatorRows.parser()), topic))
                             .thenCompose(parts -> tasks.forEach(
                                     List.copyOf(parts.entrySet()),
                                     RestoreTasks.PARALLELISM,

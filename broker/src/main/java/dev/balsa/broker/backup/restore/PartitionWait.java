@@ -40,7 +40,7 @@ final class PartitionWait {
         this.plan = plan;
     }
 
-    /** Fails with {@code OBJECT_CORRUPT} if a partition cannot be built. */
+    /** Fails with {@code OBJECT_CORRUPT} if a partition cannot be built, and also if a disk gets too full. */
     CompletableFuture<Void> run() {
         poll(dependencies.metadata().image(), 0);
         return result;
@@ -84,8 +84,13 @@ final class PartitionWait {
                     .group()
                     .value();
             List<RestoringReplica> replicas = building.getOrDefault(group, List.of());
-            if (led.contains(group)
-                    && replicas.stream().noneMatch(replica -> replica.getError().isEmpty())) {
+            for (RestoringReplica replica : replicas) {
+                // Even with a leader, the replica would go on to copy the partition from it.
+                if (replica.getLacksSpace()) {
+                    throw SpaceCheck.failure(id + ": " + replica.getError()).toException();
+                }
+            }
+            if (led.contains(group) && replicas.stream().noneMatch(replica -> replica.getError().isEmpty())) {
                 doneBytes += partition.summary().getSizeBytes();
                 continue;
             }

@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.log.LogDirectories;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import dev.balsa.proto.internal.v1.GroupOffsetRow;
@@ -39,16 +40,21 @@ public record RestoreAgent(
         Replicas replicas,
         Supplier<List<RestoreProgress>> building,
         Coordinators groups,
-        TransactionCoordinators transactions,
-        MonotonicClock clock) {
+        TransactionCoordinators transactions, LogDirectories logs, MonotonicClock clock) {
     private static final int MAX_ERRORS = 100;
+
+ /** Keeps the sum from overflowing if the free space is unknown. */
+ private static final long MAX_ROOM_BYTES = 1L << 55;
 
     public CompletableFuture<GetRestoreProgressResponse> progress(long metadataVersion) {
         MetadataImage image = metadata.image();
         if (image.version() < metadataVersion) {
             return Futures.failed(Failures.noLeader("a broker has not received the latest metadata yet"));
         }
-        var response = GetRestoreProgressResponse.newBuilder();
+        var response = GetRestoreProgressResponse.newBuilder()
+                .setRoomBytes(logs.directories().stream()
+                        .mapToLong(directory -> Math.min(directory.space().restorableBytes(), MAX_ROOM_BYTES))
+                        .sum());
         int errors = 0;
         for (RestoreProgress progress : building.get()) {
             PartitionAssignment assignment =
@@ -59,7 +65,7 @@ public record RestoreAgent(
                         .setDoneShare((double) progress.doneBytes() / Math.max(1, progress.totalBytes()));
                 if (!progress.error().isEmpty()) {
                     replica.setError(errors++ < MAX_ERRORS ? progress.error() : "see the logs of its brokers")
-                            .setPermanent(progress.isPermanent());
+                            .setPermanent(progress.cause() == RestoreProgress.Cause.BACKUP).setLacksSpace(progress.cause() == RestoreProgress.Cause.SPACE);
                 }
             }
         }

@@ -1,11 +1,14 @@
 package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -123,7 +126,37 @@ final class RestoreChecks {
         if (!cluster.enforcesAcls() && entries(plan, Acl.class).findAny().isPresent()) {
             warnings.add("the backup has ACLs, which this cluster does not enforce; enable authorization");
         }
+        BackupState own = cluster.metadata().image().backups();
+        String clusterId = job.getManifest().getBackup().getClusterId();
+        if (!own.backups().isEmpty() && !clusterId.equals(cluster.objects().keys().clusterId())) {
+            warnings.add("the backup is of cluster " + clusterId + ", and this cluster has backups of its own, of which "
+                    + own.backups().getFirst().getBackup().getBackupId() + " is the newest");
+        }
+        if (job.getRestore().getPastBackup()) {
+            warnings.add("the partitions continue to different times after the backup, so a transaction may lack the"
+                    + " records of some partitions, and groups and queues repeat what they had processed since."
+                    + " Topics and partitions that were created after the backup are not restored");
+        }
+        if (!job.getOmittedSchedule().isEmpty()) {
+            warnings.add(BackupSchedule.omitted(job.getOmittedSchedule()));
+        }
         return warnings;
+    }
+
+    /** Returns the options of {@code balsa backup schedule} for the original's schedule, unless this cluster has one. */
+    static String omittedSchedule(RestorePlan plan, MetadataImage image) {
+        String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
+        for (MetadataRecord setting : plan.settings()) {
+            if (setting instanceof MetadataRecord.ConfigsChanged(ConfigScope scope, var options)
+                    && scope.equals(ConfigScope.CLUSTER)
+                    && !image.configs(scope).containsKey(interval)
+                    && !options.getOrDefault(interval, "0").equals("0")) {
+                String keep = options.get(BrokerKeys.BACKUP_KEEP.name());
+                return "--every " + Math.ceilDiv(Long.parseLong(options.getOrDefault(interval, "0")), 1_000) + "s"
+                        + (keep == null ? "" : " --keep " + keep);
+            }
+        }
+        return "";
     }
 
     private static boolean expires(RestoreRequest.Topic topic, long ageMs) {
@@ -131,20 +164,15 @@ final class RestoreChecks {
         long retentionMs = retention
                 .definition()
                 .type()
-                .canonical(text(topic, retention))
+                .canonical(topic.option(retention))
                 .map(Long::parseLong)
                 .orElse(-1L);
-        return text(topic, TopicOption.CLEANUP_POLICY).contains("delete")
+        return topic.option(TopicOption.CLEANUP_POLICY).contains("delete")
                 && retentionMs >= 0
                 && ageMs >= retentionMs / RETENTION_DIVISOR;
     }
 
-    private static String text(RestoreRequest.Topic topic, TopicOption option) {
-        return Stream.of(topic.overrides(), topic.configs(), topic.defaults())
-                .flatMap(options -> Stream.ofNullable(options.get(option.key())))
-                .findFirst()
-                .orElse(option.defaultText());
-    }
+    
 
     private static <T> Stream<T> entries(RestorePlan plan, Class<T> type) {
         return plan.settings().stream()

@@ -9,10 +9,8 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclPermission;
-import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.MetadataBackup;
@@ -40,8 +38,7 @@ import java.util.UUID;
  * @param topicIds the new ids, by those in the backup
  * @param settings users, ACLs, quotas and options; empty for a single topic, as are the next two
  */
-record RestorePlan(
-        List<RestoreRequest.Topic> topics,
+record RestorePlan(BackupContents contents, List<RestoreRequest.Topic> topics,
         List<Partition> partitions,
         Map<String, UUID> topicIds,
         List<MetadataRecord> settings,
@@ -49,16 +46,23 @@ record RestorePlan(
         List<StoredObject> transactions,
         long nextProducerId) {
 
-    record Partition(PartitionId id, UUID topicId, PartitionBackupSummary summary) {
-        PartitionBackup read(ObjectStore store) throws IOException {
-            return StoredObjects.read(store, summary.getDescription(), PartitionBackup.parser());
+    /** @param stored the topic in the backup */
+    record Partition(PartitionId id, RestoreRequest.Topic topic, TopicBackup stored) {
+        PartitionBackupSummary summary() {
+            return stored.getPartitions(id.partition());
+        }
+
+        PartitionBackup read(RestoreStore store) throws IOException {
+            return store.read(summary().getDescription(), PartitionBackup.parser());
         }
     }
 
     /** The plan has no topics if the backup lacks the requested one. Blocks. */
-    static RestorePlan read(ObjectStore store, StoredBackupJob job) throws IOException {
-        BackupContents contents = StoredObjects.read(store, job.getManifest().getContents(), BackupContents.parser());
-        MetadataBackup metadata = StoredObjects.read(store, contents.getMetadata(), MetadataBackup.parser());
+    static RestorePlan read(RestoreStore store, StoredBackupJob job) throws IOException {
+        BackupContents contents = store.read(
+                job.hasSalvagedContents() ? job.getSalvagedContents() : job.getManifest().getContents(),
+                BackupContents.parser());
+        MetadataBackup metadata = store.read(contents.getMetadata(), MetadataBackup.parser());
         RestoreBackupRequest request = job.getRestore();
         boolean isWhole = request.getTopic().isEmpty();
         Map<String, String> defaults = options(metadata.getTopicDefaultsList());
@@ -89,12 +93,11 @@ record RestorePlan(
                 topicIds.put(stored.getTopicId(), topic.id());
                 for (int number = 0; number < stored.getPartitionsCount(); number++) {
                     partitions.add(new Partition(
-                            new PartitionId(topic.name(), number), topic.id(), stored.getPartitions(number)));
+                            new PartitionId(topic.name(), number), topic, stored));
                 }
             }
         }
-        return new RestorePlan(
-                topics,
+        return new RestorePlan(contents, topics,
                 partitions,
                 topicIds,
                 settings,

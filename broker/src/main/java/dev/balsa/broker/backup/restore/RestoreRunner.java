@@ -2,22 +2,24 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.JobRunner;
+import dev.balsa.broker.backup.LostRanges;
 import dev.balsa.broker.backup.RunningJob;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
+import dev.balsa.broker.controller.RestoredSettings;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.backup.PartitionBackups;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.log.io.ObjectStore;
-import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import dev.balsa.proto.internal.v1.RestoreStep;
-import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
-import java.io.IOException;
+import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.RestoreBackupRequest;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -52,7 +54,7 @@ final class RestoreRunner implements JobRunner {
                 ? Failure.of(
                         failure.reason(),
                         failure.message()
-                                + "; the backup is damaged or has been deleted, so restore another, or its intact topics one by one")
+                                + "; the backup is damaged or has been deleted. Add --partial to restore what survives, or choose another backup")
                 : failure;
     }
 
@@ -63,7 +65,7 @@ final class RestoreRunner implements JobRunner {
     private CompletableFuture<Void> resume(RestorePlan plan) {
         RestoreStep step = job.stored().getRestoreStep();
         CompletableFuture<?> done = switch (step) {
-            case RESTORE_STEP_CHECK -> new ObjectCheck(dependencies, tasks).run(plan, phase("checking objects", plan));
+            case RESTORE_STEP_CHECK -> salvage(plan);
             case RESTORE_STEP_SETTINGS -> addSettings(plan);
             case RESTORE_STEP_COPY -> copyTieredObjects(plan);
             case RESTORE_STEP_TOPICS -> createTopics(plan);
@@ -71,7 +73,11 @@ final class RestoreRunner implements JobRunner {
             case RESTORE_STEP_PARTITIONS -> new PartitionWait(dependencies, job, plan).run();
             case RESTORE_STEP_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalStateException("a restore is at " + step);
         };
-        if (step == RestoreStep.RESTORE_STEP_PARTITIONS) {
+        if (step == RestoreStep.RESTORE_STEP_CHECK) {
+ // The next run reads the salvaged contents.
+ return done.thenAccept(_ -> {});
+ }
+ if (step == RestoreStep.RESTORE_STEP_PARTITIONS) {
             return done.thenCompose(
                     _ -> tasks.run(() -> job.complete(new ControllerCommand.Restore(new RestoreRequest.Finish()))));
         }
@@ -79,6 +85,33 @@ final class RestoreRunner implements JobRunner {
                         .setRestoreStepValue(step.getNumber() + 1)
                         .build())))
                 .thenCompose(_ -> resume(plan));
+    }
+
+    /** Commits the result together with the end of the step. */
+    private CompletableFuture<Void> salvage(RestorePlan plan) {
+        StoredBackupJob stored = job.stored();
+        RestoreBackupRequest request = stored.getRestore();
+        job.phase("checking objects");
+        var salvage = new Salvage(dependencies, tasks, stored, plan, (bytes, partitions) -> job.progress(
+                "checking objects", bytes, plan.sizeBytes(), partitions, plan.partitions().size()));
+        return salvage.run().thenCompose(contents -> {
+            StoredBackupJob.Builder checked = stored.toBuilder();
+            BackupJob.Builder result = salvage.describe(stored.getJob()).toBuilder();
+            if (salvage.hasLost() && !request.getPartial()) {
+                result.setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
+                        .setError(withRemedy(Failure.of(
+                                        ErrorReason.OBJECT_CORRUPT, "the backup lacks " + LostRanges.describe(result.getLost(0))))
+                                .message());
+            } else if (request.getDryRun()) {
+                result.setState(salvage.hasLost() ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE);
+            } else {
+                checked.setRestoreStep(RestoreStep.RESTORE_STEP_SETTINGS);
+ contents.ifPresent(checked::setSalvagedContents);
+            }
+            checked.setJob(result.clearPhase());
+            return tasks.run(() -> job.update(
+                    now -> now.getRestoreStep() == RestoreStep.RESTORE_STEP_CHECK ? checked.build() : now));
+        });
     }
 
     /** Starts a phase, and returns the receiver of its completed partitions. */
@@ -101,10 +134,13 @@ final class RestoreRunner implements JobRunner {
             return CompletableFuture.completedFuture(null);
         }
         job.phase("restoring users, ACLs and options");
-        return tasks.forEach(
+        Set<Long> added = new TreeSet<>(job.stored().getAddedSettingsList());
+        added.addAll(new RestoredSettings(dependencies.metadata().image()).missing(plan.settings()));
+        return tasks.run(() -> job.update(stored -> stored.toBuilder().clearAddedSettings().addAllAddedSettings(added).build()))
+                .thenCompose(_ -> tasks.forEach(
                         RestoreTasks.batches(plan.settings(), _ -> 1, RECORDS_PER_ENTRY),
                         1,
-                        batch -> submit(new RestoreRequest.AddSettings(batch)))
+                        batch -> submit(new RestoreRequest.AddSettings(batch))))
                 .thenCompose(_ -> submit(new RestoreRequest.ResetProducers(plan.nextProducerId())))
                 .thenCompose(reply -> tasks.run(() -> confirmApplied(reply.metadataVersion())));
     }
@@ -128,30 +164,24 @@ final class RestoreRunner implements JobRunner {
     private CompletableFuture<Void> copyTieredObjects(RestorePlan.Partition partition) {
         return tasks.onStore(store -> PartitionBackups.tieredObjects(
                         partition.read(store),
-                        dependencies.objects().keys(),
-                        partition.topicId(),
+                        dependencies.objects().keys(), partition.topic().id(),
                         partition.id().partition()))
                 .thenCompose(copies -> copies.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : submit(new RestoreRequest.ClaimObjects(partition.topicId()))
-                                .thenCompose(_ -> tasks.forEach(
-                                        copies,
-                                        RestoreTasks.PARALLELISM,
-                                        copy -> tasks.onStore(store -> copy(store, copy.from(), copy.toKey())))));
+                        : submit(new RestoreRequest.ClaimObjects(partition.topic().id()))
+                                .thenCompose(_ -> copy(copies, ".log"))
+                                .thenCompose(_ -> copy(copies, ".idx")));
     }
 
-    /** Keeps an intact copy, because some servers lose an object if it is overwritten and that is interrupted. */
-    private static StoredObject copy(ObjectStore store, StoredObject original, String key) throws IOException {
-        StoredObject copy = original.toBuilder().setKey(key).build();
-        if (!StoredObjects.isIntact(store, copy)) {
-            store.copy(original.getKey(), key);
-            if (!StoredObjects.isIntact(store, copy)) {
-                StoredObjects.verify(store, original);
-                throw new ObjectStoreException(
-                        ObjectStoreException.Kind.UNAVAILABLE, "the object store has damaged the copy " + key);
-            }
-        }
-        return copy;
+    /** The segments go first, since an index may have to be rebuilt from its segment. */
+    private CompletableFuture<Void> copy(List<PartitionBackups.Copy> copies, String suffix) {
+        return tasks.forEach(
+                copies.stream().filter(copy -> copy.to().getKey().endsWith(suffix)).toList(),
+                RestoreTasks.PARALLELISM,
+                copy -> tasks.onStore(store -> {
+                    store.copy(copy.from(), copy.to());
+                    return copy;
+                }));
     }
 
     private CompletableFuture<Void> createTopics(RestorePlan plan) {

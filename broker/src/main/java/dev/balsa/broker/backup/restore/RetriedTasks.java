@@ -19,7 +19,7 @@ final class RetriedTasks extends RestoreTasks {
     private final MetadataSource metadata;
 
     RetriedTasks(RestoreDependencies dependencies, RunningJob job) {
-        super(dependencies);
+        super(dependencies, job.stored(), !job.stored().getRestore().getDryRun());
         this.job = job;
         this.metadata = dependencies.metadata();
     }

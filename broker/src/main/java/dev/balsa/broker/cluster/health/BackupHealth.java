@@ -1,7 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.metadata.BackupState;
-import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;

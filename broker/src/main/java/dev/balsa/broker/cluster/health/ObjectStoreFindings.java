@@ -2,14 +2,22 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.BackupJobState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The part of a health verdict that concerns tiered storage and backups. Whatever keeps clients from reading records

@@ -1,7 +1,9 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.ObjectStorage;
@@ -9,9 +11,12 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.common.config.ConfigKey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** Observes this broker's use of the object store, without waiting for it. Thread-safe. */

@@ -1,5 +1,15 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.internal.v1.ObjectDamage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
 /** Describes what the scrub of the object store has found, with the remedies. */
 public record ScrubFindings(BackupState state) {
     private static final int MAX_NAMES = 3;

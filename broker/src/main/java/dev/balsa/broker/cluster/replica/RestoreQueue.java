@@ -1,7 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
 import dev.balsa.broker.cluster.replica.RestoreProgress.Cause;
-
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -13,8 +12,10 @@ import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.backup.ReplicaRestore;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;

@@ -1,5 +1,15 @@
 package dev.balsa.broker.partition.backup;
 
+import dev.balsa.log.CompactedLog;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.entry.CompactedFrames;
+import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.proto.internal.v1.BackupChunk;
+import dev.balsa.raft.log.Entry;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.List;
+
 /** Reads the frames of a backup's chunk from a replica again. Only their checksum tells that they are the same. Blocks. */
 public final class LocalChunks {
     private static final int READ_BYTES = 1 << 20;

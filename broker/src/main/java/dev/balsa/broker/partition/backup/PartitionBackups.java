@@ -1,16 +1,16 @@
 package dev.balsa.broker.partition.backup;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.producerstate.CapturedState;
 import dev.balsa.broker.partition.producerstate.RemoteSegments;
-import dev.balsa.log.RemoteSegment;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Relates the description of a partition to its tiered segments. */
 public final class PartitionBackups {

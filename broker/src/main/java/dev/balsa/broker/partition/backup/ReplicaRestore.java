@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.backup;
 
 import dev.balsa.broker.metadata.RestoreSource;
+import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.producerstate.CapturedState;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.log.PartitionLog;

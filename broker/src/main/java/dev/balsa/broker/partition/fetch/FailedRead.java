@@ -1,5 +1,12 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Remembers a remote read that has failed, until its offset has been read or deleted. It repeats the read now and then,
  * since no client may ever ask this replica again. Thread-safe.

@@ -5,6 +5,7 @@ import dev.balsa.broker.replication.store.SnapshotSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * What a backup keeps of the producer state. It omits sequence numbers and epochs, because the same producer ids may

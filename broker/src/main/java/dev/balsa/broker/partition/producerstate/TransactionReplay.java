@@ -1,5 +1,18 @@
 package dev.balsa.broker.partition.producerstate;
 
+import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /** Continues the transactions of a backup through the entries that follow its cut. Not thread-safe. */
 public final class TransactionReplay {
     /** Ended transactions are remembered only to ignore a delayed duplicate of their marker. */

@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.tiering;
 
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
+
 /**
  * The remote segments that a replica has applied.
  *

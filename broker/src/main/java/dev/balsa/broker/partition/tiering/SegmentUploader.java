@@ -9,8 +9,10 @@ import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 /** Writes and verifies the tiered objects of one partition. Every method blocks. */
 public record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys keys) {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentUploader.class);

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.tiering;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.partition.tiering.TieringPlan.Step;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
@@ -12,6 +13,7 @@ import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.List;

@@ -1,0 +1,300 @@
+package dev.balsa.broker.backup.restore;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.backup.LostRanges;
+import dev.balsa.broker.backup.NeededObject;
+import dev.balsa.broker.backup.ObjectRebuild;
+import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.partition.backup.PartitionBackups;
+import dev.balsa.broker.partition.producerstate.AbortedChunk;
+import dev.balsa.broker.partition.producerstate.CapturedState;
+import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
+import dev.balsa.broker.partition.producerstate.TransactionReplay;
+import dev.balsa.broker.partition.producerstate.TransactionState;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.proto.internal.v1.BackupChunk;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.v1.LostRange;
+import dev.balsa.proto.v1.RestoreBackupRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Checks the objects of one partition of a restore. If it has to rebuild or leave out any, or continues past the
+ * backup, it stages a description that replaces the backup's. Control thread only, and for one use.
+ */
+final class PartitionSalvage {
+    /** @param localBytes what each replica takes on its disk */
+    record Result(StoredObject description, long localBytes, int maxBatchBytes) {}
+
+    private final Salvage salvage;
+    private final RestoreTasks tasks;
+    private final RestoreBackupRequest request;
+    private final RestorePlan.Partition partition;
+    private final List<SourceSegment> segments = new ArrayList<>();
+    private final Map<Integer, StoredObject> replaced = new HashMap<>();
+    private final Set<BackupChunk> lostOfPrefix = new HashSet<>();
+    private boolean isChanged;
+
+    PartitionSalvage(Salvage salvage, RestoreTasks tasks, RestoreBackupRequest request, RestorePlan.Partition partition) {
+        this.salvage = salvage;
+        this.tasks = tasks;
+        this.request = request;
+        this.partition = partition;
+    }
+
+    /** {@code <topic id>/<partition>} in the backup. */
+    String name() {
+        return partition.stored().getTopicId() + "/" + partition.id().partition();
+    }
+
+    /** Where the partition ended at the cut. */
+    long endOffset() {
+        return partition.summary().getEndOffset();
+    }
+
+    CompletableFuture<Result> run() {
+        NeededObject description = NeededObject.description(topic(), partition.id().partition(), partition.summary());
+        return tasks.onStore(store -> store.damage(description.object(), /* reads= */ true))
+                .thenCompose(damage -> listSegments(damage.isPresent()).thenCompose(listed -> damage.isEmpty()
+                        ? tasks.onStore(partition::read).thenCompose(backup -> salvage(backup, listed))
+                        : withoutDescription(description, damage.get(), listed)));
+    }
+
+    /** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
+    private CompletableFuture<List<NeededObject>> listSegments(boolean isDescriptionLost) {
+        if (!request.getPastBackup() && !isDescriptionLost) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        String folder = ObjectKeys.ofOwner(partition.summary().getDescription().getKey()).topics() + name() + "/";
+        return tasks.onStore(store -> new ObjectRebuild(store.source()).segments(folder, topic())).thenApply(all -> {
+            List<NeededObject> usable = all.stream()
+                    .filter(segment -> request.getPastBackup() || segment.endOffset() <= endOffset())
+                    .toList();
+            long knownOffset = isDescriptionLost ? partition.summary().getStartOffset() : endOffset();
+            if (usable.stream().allMatch(segment -> segment.endOffset() <= knownOffset)) {
+                return List.of();
+            }
+            if (!partition.topic().isTiered()) {
+                salvage.warn("the store has more records of " + topic() + ", which only a tiered topic can have;"
+                        + " restore it with --config remote.storage.enable=true");
+                return List.of();
+            }
+            return usable;
+        });
+    }
+
+    /** The chunks are of no use without the transactions and the structure that the description had. */
+    private CompletableFuture<Result> withoutDescription(NeededObject description, String damage, List<NeededObject> listed) {
+        long startOffset = listed.isEmpty() ? endOffset() : description.startOffset();
+        var empty = new CapturedState(List.of(), List.of(), CompactionState.NONE, RemoteSegments.NONE, SavedQueues.NONE);
+        isChanged = true;
+        return Futures.attempt(() -> {
+                    salvage.lose(description.lost(damage).toBuilder().setEndOffset(startOffset).build());
+                    return tasks.requireOwnStore("leave out lost records");
+                })
+                .thenCompose(_ -> tasks.onStore(_ -> PartitionBackup.newBuilder()
+                        .setTopicId(partition.stored().getTopicId())
+                        .setPartition(partition.id().partition())
+                        .setStartOffset(startOffset)
+                        .setFirstOffset(startOffset)
+                        .setEndOffset(startOffset)
+                        .setTerm(Math.max(1, partition.summary().getTerm()))
+                        .setAppendTimeMs(salvage.cutTimeMs())
+                        .setState(PartitionBackups.encode(empty, 0, startOffset))
+                        .build()))
+                .thenCompose(backup -> salvage(backup, listed));
+    }
+
+    private CompletableFuture<Result> salvage(PartitionBackup backup, List<NeededObject> listed) {
+        record Decoded(ProducerStateStore.Saved state, List<NeededObject> objects) {}
+        return tasks.onStore(_ -> new Decoded(
+                        CapturedState.decode(backup.getState()::newInput), NeededObject.ofPartition(topic(), backup)))
+                .thenCompose(decoded -> {
+                    ProducerStateStore.Saved state = decoded.state;
+                    boolean continues = !listed.isEmpty() && !state.compaction().isCompacted();
+                    List<NeededObject> chunks = decoded.objects.stream()
+                            .skip(2L * state.remote().segments().size())
+                            .toList();
+                    return requireTiering(continues || !state.remote().isEmpty())
+                            .thenCompose(_ -> checkSegments(backup, state.remote().segments(), decoded.objects))
+                            .thenCompose(_ -> continues
+                                    ? continueThrough(listed, backup, state, chunks)
+                                    : tasks.forEach(chunks, RestoreTasks.PARALLELISM, chunk -> checkChunk(backup, chunk))
+                                            .thenCompose(_ -> finish(backup, state, state.aborted())));
+                });
+    }
+
+    private CompletableFuture<?> requireTiering(boolean hasSegments) {
+        if (!hasSegments) {
+            return CompletableFuture.completedFuture(null);
+        }
+        boolean wasTiered = Boolean.parseBoolean(partition.topic().configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
+        return wasTiered && !partition.topic().isTiered()
+                ? Futures.failed(Failure.of(
+                        ErrorReason.INVALID_CONFIG,
+                        "the backup has records of " + topic() + " only as tiered segments, which would be deleted;"
+                                + " omit remote.storage.enable=false, and turn tiering off afterwards"))
+                : tasks.requireOwnStore("keep the tiered segments of " + topic());
+    }
+
+    private CompletableFuture<Void> checkSegments(PartitionBackup backup, List<RemoteSegment> remote, List<NeededObject> objects) {
+        remote.forEach(segment -> segments.add(new SourceSegment(segment, backup.getObjects(2 * segments.size()))));
+        return tasks.forEach(IntStream.range(0, remote.size()).boxed().toList(), RestoreTasks.PARALLELISM, i -> {
+            NeededObject needed = objects.get(2 * i);
+            SegmentExtent extent = remote.get(i).extent();
+            // Neighbors can overlap, and a read takes the first segment that has its offset.
+            long startOffset = Math.max(needed.startOffset(), i == 0 ? 0 : remote.get(i - 1).extent().nextOffset());
+            return damage(needed).thenCompose(damage -> damage.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : Futures.attempt(() -> {
+                                salvage.lose(needed.lost(damage.get()).toBuilder().setStartOffset(startOffset).build());
+                                isChanged = true;
+                                return tasks.onStore(store ->
+                                        SourceSegment.gap(store, name(), startOffset, extent.nextOffset(), extent.lastAppendTimeMs()));
+                            })
+                            .thenApply(gap -> segments.set(i, gap)));
+        });
+    }
+
+    private CompletableFuture<?> checkChunk(PartitionBackup backup, NeededObject chunk) {
+        return damage(chunk).thenCompose(damage -> damage.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : rebuild(chunk, damage.get(), chunk.startOffset())
+                        .thenCompose(content -> tasks.requireOwnStore("replace " + chunk.key())
+                                .thenCompose(_ -> replace(backup, chunk, content))));
+    }
+
+    private CompletableFuture<Void> replace(PartitionBackup backup, NeededObject chunk, Optional<ByteString> content) {
+        isChanged = true;
+        if (content.isEmpty() && chunk.role() == NeededObject.Role.COMPACTED) {
+            lostOfPrefix.add(chunk.chunk());
+            return CompletableFuture.completedFuture(null);
+        }
+        int position = chunk.chunk().getObject();
+        return tasks.onStore(store -> store.stage(
+                        name() + "/" + position,
+                        ".chunk",
+                        content.isPresent()
+                                ? content.get().toByteArray()
+                                : Gaps.chunk(backup, backup.getChunksList().indexOf(chunk.chunk()))))
+                .thenAccept(staged -> replaced.put(position, staged));
+    }
+
+    /** Returns a chunk, or empty if its records from this offset on are lost. */
+    CompletableFuture<Optional<ByteString>> content(NeededObject chunk, long fromOffset) {
+        return tasks.onStore(store -> store.damage(chunk.object(), /* reads= */ true))
+                .thenCompose(damage -> damage.isPresent()
+                        ? rebuild(chunk, damage.get(), fromOffset)
+                        : tasks.onStore(store ->
+                                Optional.of(UnsafeByteOperations.unsafeWrap(StoredObjects.read(store.source(), chunk.object())))));
+    }
+
+    private CompletableFuture<Optional<ByteString>> rebuild(NeededObject chunk, String damage, long fromOffset) {
+        return tasks.onStore(store -> new ObjectRebuild(store.source()).content(chunk))
+                .thenCompose(content -> Futures.of(() -> {
+                    if (content.isEmpty()) {
+                        salvage.lose(chunk.lost(damage).toBuilder().setStartOffset(fromOffset).build());
+                    }
+                    return content;
+                }));
+    }
+
+    /** Whether the restore goes on after offsets that no listed segment has. */
+    boolean mayPassGap(long startOffset, long endOffset, String cause) {
+        LostRange gap = LostRange.newBuilder()
+                .setTopic(topic())
+                .setPartition(partition.id().partition())
+                .setStartOffset(startOffset)
+                .setEndOffset(endOffset)
+                .setCause(cause)
+                .build();
+        if (request.getPartial() || startOffset < endOffset()) {
+            salvage.record(gap);
+            return true;
+        }
+        salvage.warn("the restore stops before " + LostRanges.describe(gap) + "; --partial continues after them");
+        return false;
+    }
+
+    private CompletableFuture<Optional<String>> damage(NeededObject needed) {
+        return tasks.onStore(store -> store.damage(needed.object(), salvage.readsAll()))
+                .thenApply(damage -> {
+                    salvage.onChecked(needed.object().getSizeBytes());
+                    return damage;
+                });
+    }
+
+    private CompletableFuture<Result> continueThrough(
+            List<NeededObject> listed, PartitionBackup backup, ProducerStateStore.Saved state, List<NeededObject> chunks) {
+        isChanged = true;
+        var replay = new TransactionReplay(
+                state.aborted(),
+                backup.getOpenTransactionsList().stream()
+                        .map(bytes -> TransactionState.decode(bytes.toByteArray()))
+                        .toList());
+        return new TieredContinuation(this, tasks, backup, segments, listed, chunks, replay)
+                .run()
+                .thenCompose(continued -> finish(continued.build(), state, replay.aborted()));
+    }
+
+    private CompletableFuture<Result> finish(PartitionBackup backup, ProducerStateStore.Saved state, List<AbortedChunk> aborted) {
+        PartitionBackup.Builder salvaged = backup.toBuilder().clearObjects();
+        if (backup.hasPrefix()) {
+            salvaged.setPrefix(Gaps.without(backup.getPrefix(), lostOfPrefix));
+        }
+        segments.stream().flatMap(SourceSegment::objects).forEach(salvaged::addObjects);
+        int tiered = salvaged.getObjectsCount();
+        Stream.concat(
+                        backup.hasPrefix() ? salvaged.getPrefixBuilder().getChunksBuilderList().stream() : Stream.empty(),
+                        salvaged.getChunksBuilderList().stream())
+                .forEach(chunk -> {
+                    salvaged.addObjects(replaced.getOrDefault(chunk.getObject(), backup.getObjects(chunk.getObject())));
+                    chunk.setObject(salvaged.getObjectsCount() - 1);
+                });
+        long localBytes = salvaged.getObjectsList().stream().skip(tiered).mapToLong(StoredObject::getSizeBytes).sum();
+        if (!isChanged) {
+            return CompletableFuture.completedFuture(
+                    new Result(partition.summary().getDescription(), localBytes, backup.getMaxBatchBytes()));
+        }
+        var captured = new CapturedState(
+                aborted,
+                List.of(),
+                state.compaction(),
+                RemoteSegments.of(segments.stream().map(SourceSegment::segment).toList(), backup.getStartOffset()),
+                state.queues());
+        long entryCount = backup.getChunksCount() == 0 ? 0 : backup.getChunksList().getLast().getEnd() - backup.getFirstIndex();
+        PartitionBackup built = salvaged.build();
+        return tasks.onStore(store -> store.stage(
+                        name() + "/description",
+                        ".partition",
+                        built.toBuilder()
+                                .setState(PartitionBackups.encode(captured, entryCount, backup.getEndOffset()))
+                                .build()
+                                .toByteArray()))
+                .thenApply(staged -> new Result(staged, localBytes, backup.getMaxBatchBytes()));
+    }
+
+    private String topic() {
+        return partition.id().topic();
+    }
+}
