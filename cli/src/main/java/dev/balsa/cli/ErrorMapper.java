@@ -160,7 +160,8 @@ public final class ErrorMapper {
                 "the same object.store.url on every node, with an existing bucket and valid credentials";
             case OBJECT_STORE_UNAVAILABLE -> "again once the brokers can reach the object store";
             case OBJECT_CORRUPT ->
-                "put the object back from a copy of the store, or use a backup that passes balsa backup verify";
+                "put the object back from a copy of the store, or use a backup that passes balsa backup verify;"
+                        + " balsa backup restore --partial restores what survives";
             case BACKUP_NOT_FOUND -> "balsa backup list";
             case BACKUP_IN_PROGRESS -> "balsa backup status --wait, and then again";
             case CLUSTER_NOT_EMPTY -> "a new cluster, or --topic TOPIC --as NEW_NAME to restore one topic";

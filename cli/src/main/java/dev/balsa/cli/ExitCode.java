@@ -16,6 +16,8 @@ public final class ExitCode {
     public static final int UNAVAILABLE = 5;
     /** The health check found a problem. */
     public static final int UNHEALTHY = 10;
+    /** A backup, restore or dry run has ended without the lost ranges that it lists. */
+    public static final int PARTIAL = 11;
     /** The broker's disk failed and must be checked before its data directory is used again. */
     public static final int DISK_FAILED = 74;
     /** The command was interrupted. */

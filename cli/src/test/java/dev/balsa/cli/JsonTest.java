@@ -37,12 +37,15 @@ class JsonTest {
     /** Commands print these records as they are, so renaming a component would break scripts. */
     @ParameterizedTest
     @CsvSource({
+        "BackupContents, backup topics lost",
+        "BackupContents$Partition, partition startOffset endOffset sizeBytes",
+        "BackupContents$Topic, name replicationFactor configs partitions",
         "BackupDescription, backupId clusterId cutTimeMs scheduled topicCount partitionCount sizeBytes uploadedBytes"
-                + " commitHoldMs",
+                + " commitHoldMs condition",
         "BackupJob, jobId kind state backupId startTimeMs phase doneBytes totalBytes donePartitions totalPartitions"
-                + " error warnings",
-        "BackupListing, backups problems",
-        "BackupStatus, storeUrl intervalMs keep latest jobs",
+                + " error warnings lost totalLost",
+        "BackupListing, backups problems clusterId",
+        "BackupStatus, storeUrl intervalMs keep latest jobs scrub",
         "BackupVerification, backupId checkedObjects checkedBytes totalBytes problems",
         "BrokerDescription, id endpoint peerEndpoint incarnation alive controllerVoter lastContactMs leaders replicas disk"
                 + " corruptRanges repairedRanges rack state limits",
@@ -65,10 +68,12 @@ class JsonTest {
         "GroupListing, name state members coordinator protocolType",
         "MembershipDescription, controllers controllerVoters drained decommissioning down rebalancing"
                 + " replicationFactors throttleBytesPerSecond moves remainingMoves",
-        "ObjectProblem, key problem",
+        "LostRange, topic partition startOffset endOffset cause",
+        "ObjectProblem, key problem recoverable",
         "PartitionDescription, partition leader leaderEpoch replicas targetReplicas",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
+        "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error damage repairedObjects",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",
         "TopicListing, name topicId partitions replicationFactor",
         "TransactionDescription, transactionalId state producerId producerEpoch timeoutMs startedAtMs updatedAtMs"

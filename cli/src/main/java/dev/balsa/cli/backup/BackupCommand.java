@@ -8,9 +8,11 @@ import picocli.CommandLine.Command;
         subcommands = {
             CreateCommand.class,
             ListCommand.class,
+            DescribeCommand.class,
             StatusCommand.class,
             ScheduleCommand.class,
             VerifyCommand.class,
+            ScrubCommand.class,
             RestoreCommand.class,
             CancelRestoreCommand.class,
             DeleteCommand.class

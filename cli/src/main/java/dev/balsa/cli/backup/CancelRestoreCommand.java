@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cancel-restore",
-        description = "Ends the running restore and deletes its topics. Restored users, ACLs and options stay.",
+        description = "Ends the running restore or dry run, and removes all that it has added.",
         footer = {"", "Example:", "  balsa backup cancel-restore"})
 final class CancelRestoreCommand extends AdminCommand {
     @Override

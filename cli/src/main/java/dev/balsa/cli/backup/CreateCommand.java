@@ -12,7 +12,8 @@ import picocli.CommandLine.Option;
         name = "create",
         description = {
             "Backs up all topics, group offsets, transactions, options, users and ACLs as one consistent cut.",
-            "Uploads only what the previous backup lacks, and continues if brokers fail or this command ends."
+            "Uploads only what the previous backup lacks, and continues if brokers fail or this command ends.",
+            "Exits with 11 if the backup lacks records that a tiered topic has lost."
         },
         footer = {"", "Examples:", "  balsa backup create", "  balsa backup create --full --no-wait"})
 final class CreateCommand extends AdminCommand {

@@ -7,29 +7,33 @@ import dev.balsa.client.admin.BackupDescription;
 import dev.balsa.client.admin.BackupListing;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
         description =
-                "Lists the complete backups in the object store, including those of other clusters, newest first.",
-        footer = {"", "Example:", "  balsa backup list"})
+                "Lists the backups in the object store, newest first: those of this cluster, and then those of others.",
+        footer = {"", "Examples:", "  balsa backup list", "  balsa backup list --from s3://backups/production"})
 final class ListCommand extends AdminCommand {
+    @Mixin
+    private Source source = new Source();
 
     @Override
     protected void run() throws IOException {
-        BackupListing listing = admin().backups().list();
+        BackupListing listing = admin().backups().list(source.url());
         listing.problems().forEach(problem -> terminal.progress("warning: " + BackupView.problem(problem)));
-        Table table = new Table("BACKUP", "TIME", "TRIGGER", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED", "CLUSTER");
+        Table table = new Table("BACKUP", "TIME", "CONDITION", "TRIGGER", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED", "CLUSTER");
         for (BackupDescription backup : listing.backups()) {
             table.row(
                     backup.backupId(),
                     BackupView.time(backup.cutTimeMs()),
+                    BackupView.condition(backup),
                     backup.scheduled() ? "schedule" : "manual",
                     backup.topicCount(),
                     backup.partitionCount(),
                     Units.printBytes(backup.sizeBytes()),
                     Units.printBytes(backup.uploadedBytes()),
-                    backup.clusterId());
+                    backup.clusterId() + (backup.clusterId().equals(listing.clusterId()) ? " (this cluster)" : ""));
         }
         terminal.result(listing, table.lines());
     }

@@ -1,16 +1,15 @@
 package dev.balsa.client.admin;
 
-import dev.balsa.proto.v1.Backup;
-import dev.balsa.proto.v1.BackupJobKind;
-import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.CancelRestoreRequest;
 import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.DeleteBackupRequest;
+import dev.balsa.proto.v1.DescribeBackupRequest;
 import dev.balsa.proto.v1.GetBackupStatusRequest;
 import dev.balsa.proto.v1.ListBackupsRequest;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.RestoreBackupRequest;
+import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +46,7 @@ public final class BackupAdmin {
     private BackupJob startBackup(CreateBackupRequest.Builder request) {
         calls.discoverBrokers();
         request.setRequestId(UUID.randomUUID().toString());
-        return job(calls.call(BackupServiceGrpc.getCreateBackupMethod(), request.build())
+        return BackupMessages.job(calls.call(BackupServiceGrpc.getCreateBackupMethod(), request.build())
                 .getJob());
     }
 
@@ -63,10 +62,12 @@ public final class BackupAdmin {
 
     /** Also sets options on every restored topic, such as a longer retention: records keep their age. */
     public BackupJob restoreCluster(String backupId, int replicationFactor, Map<String, String> configs) {
-        return startRestore(RestoreBackupRequest.newBuilder()
-                .setBackupId(backupId)
-                .setReplicationFactor(replicationFactor)
-                .putAllConfigs(configs));
+        return restoreCluster(backupId, options(replicationFactor, configs));
+    }
+
+    /** Like {@link #restoreCluster(String, int)}, with all options. */
+    public BackupJob restoreCluster(String backupId, RestoreOptions options) {
+        return startRestore(RestoreBackupRequest.newBuilder().setBackupId(backupId), options);
     }
 
     /**
@@ -83,36 +84,47 @@ public final class BackupAdmin {
     /** Also sets options on the restored topic, such as a longer retention: records keep their age. */
     public BackupJob restoreTopic(
             String backupId, String topic, String newName, int replicationFactor, Map<String, String> configs) {
+        return restoreTopic(backupId, topic, newName, options(replicationFactor, configs));
+    }
+
+    /** Like {@link #restoreTopic(String, String, String, int)}, with all options. */
+    public BackupJob restoreTopic(String backupId, String topic, String newName, RestoreOptions options) {
         if (topic.isEmpty()) {
             throw new IllegalArgumentException("the name of the topic to restore is empty");
         }
-        return startRestore(RestoreBackupRequest.newBuilder()
-                .setBackupId(backupId)
-                .setTopic(topic)
-                .setNewName(newName)
-                .setReplicationFactor(replicationFactor)
-                .putAllConfigs(configs));
+        return startRestore(
+                RestoreBackupRequest.newBuilder().setBackupId(backupId).setTopic(topic).setNewName(newName), options);
     }
 
-    private BackupJob startRestore(RestoreBackupRequest.Builder request) {
+    private static RestoreOptions options(int replicationFactor, Map<String, String> configs) {
+        return RestoreOptions.DEFAULT.withReplicationFactor(replicationFactor).withConfigs(configs);
+    }
+
+    private BackupJob startRestore(RestoreBackupRequest.Builder request, RestoreOptions options) {
+        request.setReplicationFactor(options.replicationFactor())
+                .putAllConfigs(options.configs())
+                .setSourceUrl(options.sourceUrl())
+                .setDryRun(options.dryRun())
+                .setPartial(options.partial())
+                .setPastBackup(options.pastBackup());
         calls.discoverBrokers();
         request.setRequestId(UUID.randomUUID().toString());
-        return job(calls.call(BackupServiceGrpc.getRestoreBackupMethod(), request.build())
+        return BackupMessages.job(calls.call(BackupServiceGrpc.getRestoreBackupMethod(), request.build())
                 .getJob());
     }
 
     /**
-     * Ends the running restore and deletes the topics that it has created.
+     * Ends the running restore or dry run, and removes all that it has added.
      *
      * @return empty if no restore was running, which is also the case if a lost attempt of this call has ended it
      */
     public Optional<BackupJob> cancelRestore() {
         var response =
                 calls.call(BackupServiceGrpc.getCancelRestoreMethod(), CancelRestoreRequest.getDefaultInstance());
-        return response.hasJob() ? Optional.of(job(response.getJob())) : Optional.empty();
+        return response.hasJob() ? Optional.of(BackupMessages.job(response.getJob())) : Optional.empty();
     }
 
-    /** Returns the recent jobs and the schedule. Does not use the object store. */
+    /** Returns the recent jobs, the schedule and the state of the scrub. Does not use the object store. */
     public BackupStatus status() {
         var response =
                 calls.call(BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance());
@@ -120,16 +132,60 @@ public final class BackupAdmin {
                 response.getStoreUrl(),
                 response.getIntervalMs(),
                 response.getKeep(),
-                response.hasLatest() ? description(response.getLatest()) : null,
-                response.getJobsList().stream().map(BackupAdmin::job).toList());
+                response.hasLatest() ? BackupMessages.description(response.getLatest()) : null,
+                response.getJobsList().stream().map(BackupMessages::job).toList(),
+                BackupMessages.scrub(response.getScrub()));
     }
 
-    /** Returns the complete backups in the object store. */
+    /** Returns the backups in the cluster's object store. */
     public BackupListing list() {
-        var response = calls.call(BackupServiceGrpc.getListBackupsMethod(), ListBackupsRequest.getDefaultInstance());
+        return list("");
+    }
+
+    /**
+     * Returns the backups in an object store.
+     *
+     * @param sourceUrl in the form of {@code object.store.url}, or empty for the cluster's own store. The brokers read
+     *     another store with their own S3 endpoint, region and credentials, and write nothing there.
+     */
+    public BackupListing list(String sourceUrl) {
+        var response = calls.call(
+                BackupServiceGrpc.getListBackupsMethod(),
+                ListBackupsRequest.newBuilder().setSourceUrl(sourceUrl).build());
         return new BackupListing(
-                response.getBackupsList().stream().map(BackupAdmin::description).toList(),
-                problems(response.getProblemsList()));
+                response.getBackupsList().stream().map(BackupMessages::description).toList(),
+                BackupMessages.problems(response.getProblemsList()),
+                response.getClusterId());
+    }
+
+    /** Returns the topics and offsets in a backup. Fails with {@code BACKUP_NOT_FOUND}. */
+    public BackupContents describe(String backupId) {
+        return describe(backupId, "");
+    }
+
+    /** Reads the backup from the store at {@code sourceUrl}, as {@link #list(String)} does. */
+    public BackupContents describe(String backupId, String sourceUrl) {
+        return BackupMessages.contents(calls.call(
+                BackupServiceGrpc.getDescribeBackupMethod(),
+                DescribeBackupRequest.newBuilder().setBackupId(backupId).setSourceUrl(sourceUrl).build()));
+    }
+
+    /**
+     * Starts to download, check and repair the objects of this cluster's tiered topics and backups.
+     *
+     * @return the number that {@link ScrubStatus#completed} reaches when the scrub has ended
+     */
+    public long scrub() {
+        return startScrub(ScrubStoreRequest.getDefaultInstance());
+    }
+
+    /** Like {@link #scrub}, but only checks that the objects exist with their sizes. */
+    public long scrubQuickly() {
+        return startScrub(ScrubStoreRequest.newBuilder().setQuick(true).build());
+    }
+
+    private long startScrub(ScrubStoreRequest request) {
+        return calls.call(BackupServiceGrpc.getScrubStoreMethod(), request).getNumber();
     }
 
     /**
@@ -138,11 +194,16 @@ public final class BackupAdmin {
      * @param onProgress called on this thread after each step but the last
      */
     public BackupVerification verify(String backupId, Consumer<BackupVerification> onProgress) {
-        var request = VerifyBackupRequest.newBuilder().setBackupId(backupId);
+        return verify(backupId, "", onProgress);
+    }
+
+    /** Reads the backup from the store at {@code sourceUrl}, as {@link #list(String)} does. */
+    public BackupVerification verify(String backupId, String sourceUrl, Consumer<BackupVerification> onProgress) {
+        var request = VerifyBackupRequest.newBuilder().setBackupId(backupId).setSourceUrl(sourceUrl);
         List<ObjectProblem> problems = new ArrayList<>();
         while (true) {
             var page = calls.call(BackupServiceGrpc.getVerifyBackupMethod(), request.build());
-            problems.addAll(problems(page.getProblemsList()));
+            problems.addAll(BackupMessages.problems(page.getProblemsList()));
             var verification = new BackupVerification(
                     backupId, page.getCheckedObjects(), page.getCheckedBytes(), page.getTotalBytes(), problems);
             if (page.getNextPageToken().isEmpty()) {
@@ -159,58 +220,5 @@ public final class BackupAdmin {
                 BackupServiceGrpc.getDeleteBackupMethod(),
                 DeleteBackupRequest.newBuilder().setBackupId(backupId).build(),
                 Reason.REASON_BACKUP_NOT_FOUND);
-    }
-
-    private static List<ObjectProblem> problems(List<dev.balsa.proto.v1.ObjectProblem> messages) {
-        return messages.stream()
-                .map(message -> new ObjectProblem(message.getKey(), message.getProblem()))
-                .toList();
-    }
-
-    private static BackupDescription description(Backup message) {
-        return new BackupDescription(
-                message.getBackupId(),
-                message.getClusterId(),
-                message.getCutTimeMs(),
-                message.getScheduled(),
-                message.getTopicCount(),
-                message.getPartitionCount(),
-                message.getSizeBytes(),
-                message.getUploadedBytes(),
-                message.getCommitHoldMs());
-    }
-
-    private static BackupJob job(dev.balsa.proto.v1.BackupJob message) {
-        return new BackupJob(
-                message.getJobId(),
-                kind(message.getKind()),
-                state(message.getState()),
-                message.getBackupId(),
-                message.getStartTimeMs(),
-                message.getPhase(),
-                message.getDoneBytes(),
-                message.getTotalBytes(),
-                message.getDonePartitions(),
-                message.getTotalPartitions(),
-                message.getError(),
-                message.getWarningsList());
-    }
-
-    private static BackupJob.Kind kind(BackupJobKind kind) {
-        return switch (kind) {
-            case BACKUP_JOB_KIND_BACKUP -> BackupJob.Kind.BACKUP;
-            case BACKUP_JOB_KIND_RESTORE_CLUSTER -> BackupJob.Kind.RESTORE_CLUSTER;
-            case BACKUP_JOB_KIND_RESTORE_TOPIC -> BackupJob.Kind.RESTORE_TOPIC;
-            case BACKUP_JOB_KIND_UNSPECIFIED, UNRECOGNIZED -> BackupJob.Kind.UNKNOWN;
-        };
-    }
-
-    private static BackupJob.State state(BackupJobState state) {
-        return switch (state) {
-            case BACKUP_JOB_STATE_RUNNING -> BackupJob.State.RUNNING;
-            case BACKUP_JOB_STATE_COMPLETE -> BackupJob.State.COMPLETE;
-            case BACKUP_JOB_STATE_FAILED -> BackupJob.State.FAILED;
-            case BACKUP_JOB_STATE_UNSPECIFIED, UNRECOGNIZED -> BackupJob.State.UNKNOWN;
-        };
     }
 }

@@ -1,7 +1,7 @@
 package dev.balsa.client.admin;
 
 /**
- * A complete backup.
+ * A backup whose upload has finished.
  *
  * @param clusterId the cluster that took it
  * @param cutTimeMs Unix time; the backup has every write that was acknowledged with {@code acks=all} before it
@@ -19,4 +19,16 @@ public record BackupDescription(
         int partitionCount,
         long sizeBytes,
         long uploadedBytes,
-        int commitHoldMs) {}
+        int commitHoldMs,
+        Condition condition) {
+
+    /** What the cluster knows about the objects of a backup. */
+    public enum Condition {
+        /** The scrub knows of no loss. */
+        INTACT,
+        /** Objects are lost that cannot be rebuilt, so only a partial restore can succeed. */
+        DAMAGED,
+        /** The backup is another cluster's or in another store. */
+        UNCHECKED
+    }
+}

@@ -9,6 +9,8 @@ import java.util.List;
  * @param phase the current step, for display
  * @param error why the job failed or, while it runs, why it is retrying; otherwise empty
  * @param warnings how the result differs from the original, or is about to
+ * @param lost what the backup or restore lacks: up to 1,000 ranges, and 10 once another job has started
+ * @param totalLost the number of such ranges, including those that are not listed
  */
 public record BackupJob(
         String jobId,
@@ -22,9 +24,12 @@ public record BackupJob(
         int donePartitions,
         int totalPartitions,
         String error,
-        List<String> warnings) {
+        List<String> warnings,
+        List<LostRange> lost,
+        int totalLost) {
     public BackupJob {
         warnings = List.copyOf(warnings);
+        lost = List.copyOf(lost);
     }
 
     /** What a job does. */
@@ -32,6 +37,8 @@ public record BackupJob(
         BACKUP,
         RESTORE_CLUSTER,
         RESTORE_TOPIC,
+        /** A restore that only checks, and changes nothing. */
+        DRY_RUN,
         /** Reported by a newer broker. */
         UNKNOWN
     }
@@ -42,6 +49,8 @@ public record BackupJob(
         COMPLETE,
         /** Includes cancelled jobs. */
         FAILED,
+        /** The job has ended with everything except the lost ranges. */
+        PARTIAL,
         /** Reported by a newer broker. */
         UNKNOWN
     }

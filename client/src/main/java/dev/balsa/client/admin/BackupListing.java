@@ -5,10 +5,11 @@ import java.util.List;
 /**
  * The backups in an object store.
  *
- * @param backups of all clusters that use the store, newest first
+ * @param backups those of this cluster, newest first, and then those of other clusters, newest first
  * @param problems the manifests that cannot be read
+ * @param clusterId of this cluster
  */
-public record BackupListing(List<BackupDescription> backups, List<ObjectProblem> problems) {
+public record BackupListing(List<BackupDescription> backups, List<ObjectProblem> problems, String clusterId) {
     public BackupListing {
         backups = List.copyOf(backups);
         problems = List.copyOf(problems);

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backup jobs and schedule of a cluster.
+ * The backup jobs, schedule and scrub of a cluster.
  *
  * @param storeUrl empty if the cluster has no object store
  * @param intervalMs the time between scheduled backups; 0 without a schedule
@@ -18,7 +18,8 @@ public record BackupStatus(
         long intervalMs,
         int keep,
         @Nullable BackupDescription latest,
-        List<BackupJob> jobs) {
+        List<BackupJob> jobs,
+        ScrubStatus scrub) {
     public BackupStatus {
         jobs = List.copyOf(jobs);
     }

@@ -1,0 +1,30 @@
+package dev.balsa.client.admin;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The topics and offsets in a backup.
+ *
+ * @param topics ordered by name
+ * @param lost what the scrub has found, if the backup is this cluster's; covers up to 64 objects
+ */
+public record BackupContents(BackupDescription backup, List<Topic> topics, List<LostRange> lost) {
+    public BackupContents {
+        topics = List.copyOf(topics);
+        lost = List.copyOf(lost);
+    }
+
+    /** A topic with the options that it sets, and its partitions in order. */
+    public record Topic(String name, int replicationFactor, Map<String, String> configs, List<Partition> partitions) {
+        public Topic {
+            configs = Collections.unmodifiableMap(new TreeMap<>(configs));
+            partitions = List.copyOf(partitions);
+        }
+    }
+
+    /** The records of a partition. The end offset is exclusive. */
+    public record Partition(int partition, long startOffset, long endOffset, long sizeBytes) {}
+}
