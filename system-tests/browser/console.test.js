@@ -357,11 +357,12 @@ test('a tiered topic shows what is in the object store', async () => {
   await call('TopicService/DeleteTopic', { name: 'archive' });
 });
 
-test('a backup is taken and listed, and a running one shows its progress', async () => {
+test('a backup is taken and listed, and jobs show their progress and losses', async () => {
   await open('backups');
   await click('Back up now');
   await see('Complete', region('Recent jobs'));
   await see('This one', region('1 backup'));
+  await see('Intact', region('1 backup'));
   await see(/ ago$/, region('Summary'));
 
   const status = await call('BackupService/GetBackupStatus', {});
@@ -370,6 +371,15 @@ test('a backup is taken and listed, and a running one shows its progress', async
   await page.route('**/GetBackupStatus', (route) => route.fulfill({ json: status }));
   await see('Uploading, 100 B of 400 B; retrying: the store does not respond');
   assert.ok(await page.getByRole('button', { name: 'Back up now' }).isDisabled());
+
+  const lost = [{ topic: 'events', partition: 2, startOffset: '100', endOffset: '200', cause: 'a.log is missing' }];
+  const partial = { state: 'BACKUP_JOB_STATE_PARTIAL', lost, totalLost: 3 };
+  status.jobs[1] = { ...status.jobs[1], ...partial, kind: 'BACKUP_JOB_KIND_DRY_RUN' };
+  status.latest.condition = 'BACKUP_CONDITION_DAMAGED';
+  await see('Lost: events-2, offsets 100 to 199: a.log is missing');
+  for (const text of ['Dry run', 'Partial', '2 more lost ranges']) await see(text, region('Recent jobs'));
+  assert.doesNotMatch(await region('Recent jobs').textContent(), /complete/i);
+  await see(/, damaged$/, region('Summary'));
   await screenshot('backups');
   await page.unrouteAll();
 });

@@ -3,6 +3,7 @@ import { h } from '../dom.js';
 import { bytes, capitalize, count, dateTime, duration, plural } from '../format.js';
 import { cluster } from '../live.js';
 import {
+  badge,
   button,
   card,
   empty,
@@ -20,13 +21,17 @@ import { numberColumn, table } from '../widgets/table.js';
 /** A listing reads every manifest, and object stores charge for requests. */
 const LISTING_DELAY_MS = 60_000;
 const JOBS_PER_PAGE = 5;
+const LOST_PER_JOB = 3;
 const KINDS = {
   BACKUP_JOB_KIND_BACKUP: 'Backup',
   BACKUP_JOB_KIND_RESTORE_CLUSTER: 'Cluster restore',
   BACKUP_JOB_KIND_RESTORE_TOPIC: 'Topic restore',
+  BACKUP_JOB_KIND_DRY_RUN: 'Dry run',
 };
+const CONDITIONS = { BACKUP_CONDITION_INTACT: ['Intact', 'good'], BACKUP_CONDITION_DAMAGED: ['Damaged', 'bad'] };
 
 const isRunning = ({ state }) => state === 'BACKUP_JOB_STATE_RUNNING';
+const isDamaged = (backup) => backup?.condition === 'BACKUP_CONDITION_DAMAGED';
 const ageMs = ({ cutTimeMs }) => Math.max(0, brokerTime() - cutTimeMs);
 const isOverdue = () => cluster.data?.warnings.some(({ kind }) => kind === 'BACKUP_OVERDUE');
 
@@ -37,12 +42,34 @@ const progress = ({ phase, doneBytes, totalBytes, error }) => [
   error && muted(`; retrying: ${error}`),
 ];
 
+const lostRange = ({ topic, partition, startOffset, endOffset, cause }) =>
+  topic ? `${topic}-${partition}, offsets ${startOffset} to ${BigInt(endOffset) - 1n}: ${cause}` : cause;
+
+function result({ kind, error, lost, totalLost }) {
+  const shown = lost.slice(0, LOST_PER_JOB);
+  const lines = [
+    kind === 'BACKUP_JOB_KIND_DRY_RUN' && 'Nothing was restored.',
+    error,
+    ...shown.map((range) => `Lost: ${lostRange(range)}`),
+    totalLost > shown.length && `${plural(totalLost - shown.length, 'more lost range')}.`,
+  ];
+  return lines.filter(Boolean).map((line) => h('div', null, prose(line)));
+}
+
+/** Changes whenever the listing is likely to. */
+const listingKey = ({ latest, scrub }) => JSON.stringify([latest?.backupId, scrub?.damage]);
+
 const summary = ({ latest, intervalMs, keep }) =>
   h(
     'section.card',
     { 'aria-label': 'Summary' },
     figures([
-      ['Newest backup', latest ? `${duration(ageMs(latest))} ago` : 'None', latest?.backupId, isOverdue() && 'bad'],
+      [
+        'Newest backup',
+        latest ? `${duration(ageMs(latest))} ago` : 'None',
+        latest && `${latest.backupId}${isDamaged(latest) ? ', damaged' : ''}`,
+        (isOverdue() || isDamaged(latest)) && 'bad',
+      ],
       ['Size', bytes(latest?.sizeBytes), latest && `${bytes(latest.uploadedBytes)} uploaded`],
       [
         'Schedule',
@@ -57,7 +84,7 @@ export function backupsPage(_, signal) {
   const status = poll(
     async () => {
       const next = await read('BackupService/GetBackupStatus');
-      if (status.data && status.data.latest?.backupId !== next.latest?.backupId) listing.refresh();
+      if (status.data && listingKey(status.data) !== listingKey(next)) listing.refresh();
       return next;
     },
     { signal },
@@ -69,13 +96,14 @@ export function backupsPage(_, signal) {
       { label: 'Job', cell: ({ kind }) => KINDS[kind] ?? kind },
       { label: 'Backup', cell: ({ backupId }) => backupId },
       { label: 'State', cell: ({ state }) => stateBadge(state) },
-      { label: 'Detail', class: 'name', cell: (job) => (isRunning(job) ? progress(job) : prose(job.error)) },
+      { label: 'Detail', class: 'name', cell: (job) => (isRunning(job) ? progress(job) : result(job)) },
     ],
     JOBS_PER_PAGE,
   );
   const backups = table([
     { label: 'Backup', class: 'name', cell: ({ backupId }) => backupId },
     { label: 'Cluster', cell: ({ clusterId }) => (clusterId === cluster.data?.clusterId ? 'This one' : clusterId) },
+    { label: 'Condition', cell: ({ condition }) => badge(...(CONDITIONS[condition] ?? ['Unchecked', 'neutral'])) },
     { label: 'Trigger', cell: ({ scheduled }) => (scheduled ? 'Schedule' : 'Manual') },
     numberColumn('Age', ageMs, duration),
     numberColumn('Topics', ({ topicCount }) => topicCount),
@@ -111,7 +139,12 @@ export function backupsPage(_, signal) {
     outcome(starting),
     loaded(status, (data) =>
       data.storeUrl
-        ? [summary(data), data.jobs.length > 0 && card('Recent jobs', null, jobs(data.jobs)), loaded(listing, stored)]
+        ? [
+            data.scrub?.damage.map((damage) => notice('bad', damage)),
+            summary(data),
+            data.jobs.length > 0 && card('Recent jobs', null, jobs(data.jobs)),
+            loaded(listing, stored),
+          ]
         : empty('No object store', 'Set `object.store.url` on every node to take backups.'),
     ),
   ];

@@ -14,6 +14,7 @@ const TONES = {
   UNDER_REPLICATED: 'warn',
   DRAINED: 'warn',
   DECOMMISSIONING: 'warn',
+  PARTIAL: 'warn',
   LEADERLESS: 'bad',
   FAILED: 'bad',
 };
