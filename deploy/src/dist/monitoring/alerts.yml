@@ -182,7 +182,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $value }} replicas on {{ $labels.instance }} cannot read an object that is missing or corrupt.'
+          summary: '{{ $labels.instance }} knows of {{ $value }} partitions whose tiered records are missing or corrupt.'
           description: 'Run `balsa cluster health`, which names the object. See docs/guides/tiered-storage.md#when-the-store-fails.'
 
       - alert: BalsaBackupFailed
@@ -190,8 +190,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'A backup, verification or restore of {{ $labels.job }} has failed.'
+          summary: 'A backup or restore of {{ $labels.job }} has failed.'
           description: 'Run `balsa cluster health` for the cause. See docs/guides/backup.md#monitor-backups.'
+
+      - alert: BalsaBackupDamaged
+        expr: max by (job) (balsa_backups_damaged and on (job, instance) balsa_controller_active == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} backups of {{ $labels.job }} have lost objects and cannot be restored in full.'
+          description: 'Run `balsa cluster health`, which names them. See docs/guides/backup.md#restore-a-damaged-backup.'
 
       - alert: BalsaBackupOverdue
         expr: max by (job) (balsa_backup_overdue and on (job, instance) balsa_controller_active == 1) == 1
