@@ -198,6 +198,9 @@ class AuthorizationMatrixTest {
             rule("ChangeReplicationFactor", "topic: 'absent' replication_factor: 1", cluster(ALTER)),
             rule("CancelMoves", "", cluster(ALTER)),
             rule("ListBackups", "", cluster(DESCRIBE)),
+            rule("ListBackups", "source_url: 'malformed'", cluster(ALTER)),
+            rule("DescribeBackup", "", cluster(ALTER)),
+            rule("ScrubStore", "quick: true", cluster(ALTER)),
             rule("GetBackupStatus", "", cluster(DESCRIBE)),
             rule("CreateBackup", "", cluster(ALTER)),
             rule("VerifyBackup", "", cluster(ALTER)),
@@ -228,6 +231,11 @@ class AuthorizationMatrixTest {
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_TOPIC name: 'orders'", topic(ALTER_CONFIGS)),
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing'", group(ALTER_CONFIGS)),
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER", cluster(ALTER_CONFIGS)),
+            rule(
+                    "AlterConfigs",
+                    "type: CONFIG_RESOURCE_TYPE_BROKER validate_only: true changes {name: 'backup.keep' value: '1'}",
+                    cluster(ALTER_CONFIGS),
+                    cluster(ALTER)),
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER_LOGGER name: '1'", cluster(ALTER_CONFIGS)),
             rule(
                     "AlterConfigs",

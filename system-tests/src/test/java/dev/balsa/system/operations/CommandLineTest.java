@@ -175,7 +175,11 @@ class CommandLineTest {
 
     private void backups() {
         String id = field(json("backup create"), "backup_id");
-        all("backup list", "backup status --wait", "backup verify " + id);
+        all("backup list", "backup status --wait", "backup verify " + id, "backup scrub --quick");
+        contains(text("backup list"), "(this cluster)");
+        contains(json("backup describe " + id), "\"condition\":\"INTACT\"");
+        contains(text("backup describe " + id), "retention.ms=172800000");
+        contains(text("backup restore " + id + " --topic a --as c --dry-run"), "nothing was restored");
         String full = field(json("backup create --full"), "backup_id");
         json("backup verify " + full);
         json("backup delete " + full + " --yes");
