@@ -163,7 +163,7 @@ class BackupRunnerTest {
         cluster.store.applyLateEffects();
         var listing = new BackupCatalog(cluster.broker).listAll();
         assertEnds(BackupJobState.BACKUP_JOB_STATE_FAILED, 610);
-        assertEquals(List.of(), listing.resultNow().backups());
+        assertEquals(List.of(), listing.resultNow().getBackupsList());
     }
 
     @Test

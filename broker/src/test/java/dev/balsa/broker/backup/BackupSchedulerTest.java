@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.BackupSchedule;
@@ -52,17 +51,16 @@ class BackupSchedulerTest {
     }
 
     @Test
-    void failedBackupsReplaceNothingAndALostManifestIsNotTheLatest() {
+    void failedBackupsReplaceNothingAndABackupOutlastsItsManifest() {
         cluster.createTopics("orders");
         cluster.runSeconds(15);
-        String older = manifestOfJob(1);
-        cluster.store.lose(manifestOfJob(0));
+        List<BackupManifest> taken = cluster.image.backups().backups();
+ manifests().forEach(cluster.store::lose);
         cluster.rejects = _ -> true;
         cluster.runSeconds(1_000);
 
-        assertEquals(Set.of(older), manifests());
-        assertTrue(older.contains(
-                cluster.image.backups().latestBackup().orElseThrow().getBackupId()));
+        assertEquals(2, taken.size());
+ assertEquals(taken, cluster.image.backups().backups());
     }
 
     @Test

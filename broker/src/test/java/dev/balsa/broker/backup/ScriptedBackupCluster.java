@@ -1,5 +1,7 @@
 package dev.balsa.broker.backup;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
@@ -20,6 +22,8 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
+import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
@@ -31,6 +35,7 @@ import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.Route;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -73,10 +78,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         broker = new BackupDependencies(
                 this,
                 () -> image,
-                this,
-                this,
-                this,
-                new ConfigReader().read(),
+                this, this, new NoStorePeers(), this, new ConfigReader().read(),
                 thread,
                 () -> nanos,
                 () -> ClusterTime.of(clockOffsetMs + TimeUnit.NANOSECONDS.toMillis(nanos)),
@@ -202,6 +204,8 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         for (CaptureToUpload capture : request.getCapturesList()) {
             var result = response.addResultsBuilder().setGroupId(capture.getGroupId());
             perform("UPLOAD", capture.getGroupId()).ifPresent(result::setError);
+            String key = keys().backupData(request.getBackupId()) + capture.getGroupId() + ".partition";
+            result.getPartitionBuilder().setDescription(assertDoesNotThrow(() -> StoredObjects.write(store, key, new byte[0])));
         }
         return CompletableFuture.completedFuture(response.build());
     }

@@ -10,13 +10,13 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.SharedObjectStorage;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -33,8 +33,7 @@ class StoreRegistrarTest {
     private final SharedObjectStorage storage = new SharedObjectStorage(
             new InlineStorage(),
             1,
-            () -> new SharedObjectStorage.Expected(image.backups().storeId(), List.of(1)),
-            () -> nanos,
+            () -> new SharedObjectStorage.Expected(image.backups().storeId(), List.of(1)), () -> false, () -> nanos,
             (_, _) -> {});
     private final StoreRegistrar registrar = new StoreRegistrar(storage, () -> nanos, UUID::randomUUID);
 
@@ -63,7 +62,7 @@ class StoreRegistrarTest {
         beforeCommit = () -> apply(
                 isBackup
                         ? new MetadataRecord.BackupsChanged(
-                                image.backups().withLatest(Optional.of(BackupManifest.getDefaultInstance())))
+                                image.backups().withBackup(BackupManifest.getDefaultInstance()))
                         : new MetadataRecord.TieredTopicChanged(UUID.randomUUID(), false));
         store = new MemoryObjectStore();
         assertEquals(id, settle());

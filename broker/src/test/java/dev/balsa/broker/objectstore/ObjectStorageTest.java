@@ -198,8 +198,7 @@ class ObjectStorageTest {
 
     private PooledObjectStorage pooled(ObjectStore objects) {
         opened.add(new PooledObjectStorage(
-                objects,
-                "memory:",
+                objects, new SourceStores(_ -> store), "memory:",
                 KEYS,
                 Duration.ofSeconds(30),
                 (_, threads, _) -> Executors.newFixedThreadPool(threads),
@@ -212,8 +211,7 @@ class ObjectStorageTest {
         return new SharedObjectStorage(
                 pooled(objects),
                 id,
-                () -> new Expected("id", List.of(1, 2, 3)),
-                nanos::get,
+                () -> new Expected("id", List.of(1, 2, 3)), () -> false, nanos::get,
                 (task, _) -> timers.add(task));
     }
 

@@ -1,7 +1,6 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.coverage.RareBranches;
-import dev.balsa.broker.objectstore.NoObjectStorage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.compaction.LogCleaner;

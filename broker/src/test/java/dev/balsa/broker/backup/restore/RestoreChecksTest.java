@@ -12,6 +12,7 @@ import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.ResourceType;
+import dev.balsa.proto.internal.v1.BackupContents;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class RestoreChecksTest {
     @Test
     void oneAdministratorMustRemain() throws FailureException {
-        var plan = new RestorePlan(
+        var plan = new RestorePlan(BackupContents.getDefaultInstance(), 
                 List.of(), List.of(), Map.of(), List.of(acl("admin", AclPermission.DENY)), List.of(), List.of(), 1);
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
                 .apply(acl("admin", AclPermission.ALLOW))

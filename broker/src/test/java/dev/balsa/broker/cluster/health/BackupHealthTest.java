@@ -9,7 +9,6 @@ import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class BackupHealthTest {
@@ -65,7 +64,7 @@ class BackupHealthTest {
 
         var manifest = BackupManifest.newBuilder();
         manifest.getBackupBuilder().setCutTimeMs(5 * HOUR);
-        var health = new BackupHealth(state.withLatest(Optional.of(manifest.build())));
+        var health = new BackupHealth(state.withBackup(manifest.build()));
         assertFalse(health.isOverdue(HOUR, 7 * HOUR));
         assertTrue(health.isOverdue(HOUR, 8 * HOUR));
         assertFalse(health.isOverdue(0, 8 * HOUR));

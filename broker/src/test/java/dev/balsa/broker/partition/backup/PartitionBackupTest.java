@@ -3,11 +3,13 @@ package dev.balsa.broker.partition.backup;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -89,7 +91,7 @@ class PartitionBackupTest {
         end(SOURCE, 4, false);
         List<String> expected = cluster.read(SOURCE);
         fill(SOURCE, 3);
-        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, LEASE_MS));
+        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, true, LEASE_MS));
 
         String copy = assertRestores(expected, cluster.await(cut.upload()));
 
@@ -263,7 +265,7 @@ class PartitionBackupTest {
         SteppedCluster.Node late = cluster.start(3);
         cluster.runFor(3_000);
         assertNull(late.replica(COPY));
-        assertTrue(late.lifecycle.restores().getFirst().isPermanent());
+        assertEquals(RestoreProgress.Cause.BACKUP, late.lifecycle.restores().getFirst().cause());
 
         cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
         cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
@@ -326,7 +328,7 @@ class PartitionBackupTest {
         cluster.create("other", null, 1);
         cluster.leader("other");
         assertFalse(node.lifecycle.restores().getFirst().error().isEmpty());
-        assertFalse(node.lifecycle.restores().getFirst().isPermanent());
+        assertNotEquals(RestoreProgress.Cause.BACKUP, node.lifecycle.restores().getFirst().cause());
         node.disk.leaveFree(0);
         cluster.store.setDown(false);
         cluster.runUntil(() -> node.lifecycle.restores().getFirst().error().contains("is full"));
@@ -441,7 +443,7 @@ class PartitionBackupTest {
                 cluster.node(1).captures,
                 "backup" + ++names,
                 cluster.leader(topic).partition());
-        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, LEASE_MS));
+        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, true, LEASE_MS));
         return cut;
     }
 

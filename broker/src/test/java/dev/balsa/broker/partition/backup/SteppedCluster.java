@@ -310,7 +310,7 @@ final class SteppedCluster implements ObjectStorage {
                 Arrays.stream(brokers).mapToObj(SteppedCluster::replicaId).toList());
         if (backup != null) {
             for (PartitionBackups.Copy copy : PartitionBackups.tieredObjects(describe(backup), keys(), id, 0)) {
-                store.copy(copy.from().getKey(), copy.toKey());
+                store.copy(copy.from().getKey(), copy.to().getKey());
             }
             StoredObject source = backup.getDescription();
             partition = partition.withRestoreSource(

@@ -149,7 +149,7 @@ class RemoteReadTest {
     @ValueSource(booleans = {true, false})
     void aBadIndexIsRebuilt(boolean isLost) throws Exception {
         upload(batches(40, 100_000), 8 * MIB);
-        String key = objects.keys().segmentIndex(topicId, 0, segments.getFirst());
+        String key = objects.keys().segmentIndex(topicId, 0, segments.getFirst()).getKey();
         if (isLost) {
             store.lose(key);
         } else {
@@ -338,7 +338,7 @@ class RemoteReadTest {
     }
 
     private String logKey(int number) {
-        return objects.keys().segmentLog(topicId, 0, segments.get(number));
+        return objects.keys().segmentLog(topicId, 0, segments.get(number)).getKey();
     }
 
     private static List<Entry> batches(int count, int valueBytes) {
@@ -376,8 +376,8 @@ class RemoteReadTest {
                         StoredObjects.checksum(index),
                         Batches.TIME_MS);
                 segments.add(segment);
-                store.put(objects.keys().segmentLog(topicId, 0, segment), file);
-                store.put(objects.keys().segmentIndex(topicId, 0, segment), index);
+                store.put(objects.keys().segmentLog(topicId, 0, segment).getKey(), file);
+                store.put(objects.keys().segmentIndex(topicId, 0, segment).getKey(), index);
             }
         }
     }
