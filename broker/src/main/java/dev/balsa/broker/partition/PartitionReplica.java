@@ -33,6 +33,7 @@ import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.broker.partition.queue.LostQueueState;
 import dev.balsa.broker.partition.queue.PartitionQueues;
@@ -478,6 +479,11 @@ public final class PartitionReplica implements TransactionParticipant {
     /** As {@link ReadPath#failingRemoteRead}. */
     public String failingRemoteRead() {
         return reads.failingRemoteRead(view.logStartOffset());
+    }
+
+    /** The tiered segments as of {@link #appliedIndex}. Event loop only. */
+    public RemoteSegments remoteSegments() {
+        return producers.remote();
     }
 
     /** As {@link ReplicaTiering#listing}. Never completes if the replica stops first. */

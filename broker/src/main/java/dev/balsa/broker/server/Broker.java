@@ -191,7 +191,7 @@ public final class Broker implements AutoCloseable {
         return replication.transport;
     }
 
-    String clusterId() {
+    public String clusterId() {
         return context.identity().clusterId();
     }
 

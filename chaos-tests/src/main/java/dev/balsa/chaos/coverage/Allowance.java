@@ -100,6 +100,8 @@ public enum Allowance implements Counter {
 
     /** The objects of a topic whose creation was lost stay in the store. */
     ORPHANED_OBJECTS("The objects of a topic whose creation was lost stay in the store."),
+    /** A segment is released, or a backup completed, while all nodes that see another store are down or cut off. */
+    STORE_OF_DEAD_NODE("A node that is down has no say"),
     /** A batch with sequence 0 is written again after its producer has expired. */
     DUPLICATE_AFTER_EXPIRY("a retry of a batch with sequence 0 is written again"),
     /** A copy of a WriteTransaction request commits again after its transactional id has expired. */

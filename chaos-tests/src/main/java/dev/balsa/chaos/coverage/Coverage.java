@@ -21,6 +21,7 @@ public final class Coverage {
         BACKUPS_VERIFIED,
         OBJECTS_MARKED_DAMAGED,
         JOBS_FAILED,
+        PARTIAL_JOBS,
         TOPIC_RESTORES,
         CLUSTER_RESTORES,
         CRASHES_IN_RESTORES,
@@ -56,8 +57,8 @@ public final class Coverage {
         CORRUPT_DISKS_REPLACED,
         HUNG_CALLS,
         FULL_STORE_POOLS,
-        OBJECTS_CORRUPTED,
-        CORRUPT_OBJECTS_READ
+        OBJECTS_DAMAGED,
+        DAMAGED_OBJECTS_READ
     }
 
     private final Map<Counter, Long> counts = new HashMap<>();

@@ -33,7 +33,9 @@ public enum Invariant implements Counter {
     SHUTDOWN,
     REPAIR,
     HUNG_STORE,
-    VERIFICATION;
+    VERIFICATION,
+    SCRUB,
+    ONE_STORE;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -83,8 +83,14 @@ public enum FaultKind {
     STORE_DAMAGE(Scope.SIMULATED, Parameter.PERCENT),
     /** Calls of the object store block, for seconds or until the fault ends. A write may still take effect. */
     STORE_HANG(Scope.SIMULATED, Parameter.PERCENT),
-    /** This share of the existing objects is corrupt until the operator puts them back, whatever the target. */
-    OBJECT_CORRUPTION(Scope.SIMULATED, Parameter.PERCENT);
+    /** This share of the existing objects is corrupt until they are repaired or put back, whatever the target. */
+    OBJECT_CORRUPTION(Scope.SIMULATED, Parameter.PERCENT),
+    /** Likewise, but the objects are missing. */
+    OBJECT_LOSS(Scope.SIMULATED, Parameter.PERCENT),
+    /** This share of the existing objects and markers is missing, and returns by itself. */
+    OBJECT_HIDING(Scope.SIMULATED, Parameter.PERCENT),
+    /** The brokers move to a copy of the object store one by one, whatever the target. */
+    STORE_FORK(Scope.SIMULATED);
 
     /** The targets that a generated plan may choose. */
     enum Scope {

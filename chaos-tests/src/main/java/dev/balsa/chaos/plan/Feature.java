@@ -61,7 +61,11 @@ public enum Feature {
     /** Only with tiering or backups. */
     STORE_HANGS(0.5),
     /** Only with tiering or backups. */
-    OBJECT_CORRUPTION(0.5);
+    OBJECT_CORRUPTION(0.5),
+    /** Objects are lost or hidden. Only with tiering or backups. */
+    OBJECT_LOSS(0.4),
+    /** Only with tiering or backups. */
+    STORE_FORK(0.45);
 
     private final double probability;
 
@@ -97,7 +101,7 @@ public enum Feature {
     /** Whether the features that this one needs are among these. */
     public boolean appliesTo(Set<Feature> drawn) {
         return switch (this) {
-            case STORE_FAULTS, STORE_HANGS, OBJECT_CORRUPTION -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
+            case STORE_FAULTS, STORE_HANGS, OBJECT_CORRUPTION, OBJECT_LOSS, STORE_FORK -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
             case CLUSTER_RESTORE -> drawn.contains(BACKUPS);
             default -> true;
         };

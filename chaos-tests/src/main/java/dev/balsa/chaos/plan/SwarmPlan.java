@@ -81,6 +81,10 @@ public final class SwarmPlan {
             case STORE_HANGS ->
                 addStoreFault(FaultKind.STORE_HANG, random.chance(0.6) ? new Target.All() : generator.single());
             case OBJECT_CORRUPTION -> addStoreFault(FaultKind.OBJECT_CORRUPTION, new Target.All());
+            case OBJECT_LOSS ->
+                addStoreFault(random.chance(0.65) ? FaultKind.OBJECT_LOSS : FaultKind.OBJECT_HIDING, new Target.All());
+            case STORE_FORK ->
+                add(anyTimeMs() / 2, random.between(3_000, 7_000), Fault.of(FaultKind.STORE_FORK), new Target.All());
             default -> {}
         }
     }

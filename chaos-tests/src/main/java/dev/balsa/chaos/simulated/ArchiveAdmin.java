@@ -3,10 +3,12 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.workload.BackupLoad;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
-import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.AlterTopicRequest;
+import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ListOffsetsRequest;
@@ -14,9 +16,18 @@ import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
-/** Deletes records of a tiered topic, looks them up by time, and switches its tiering off and on. */
+/**
+ * Deletes records of a tiered topic, looks them up by time, and switches its tiering off and on, sometimes with a
+ * backup in between.
+ */
 final class ArchiveAdmin extends ScriptedClient {
+    private static final Map<String, String> OFF =
+            Map.of("remote.storage.enable", "false", "remote.log.delete.on.disable", "true");
+
+    private final SimulatedCluster cluster;
+    private final @Nullable BackupLoad backups;
     private final RetentionOracle oracle;
     private final Map<String, String> configs;
     private final Coverage coverage;
@@ -25,16 +36,19 @@ final class ArchiveAdmin extends ScriptedClient {
     private boolean isFinishing;
     private boolean isFinished;
 
-    ArchiveAdmin(ClientProcess process, WorkloadContext context, RetentionOracle oracle, Map<String, String> configs) {
-        super(process, context);
+    ArchiveAdmin(ClientProcess process, SimulatedCluster cluster, RetentionOracle oracle, @Nullable BackupLoad backups) {
+        super(process, cluster.main());
+        this.cluster = cluster;
+        this.backups = backups;
         this.oracle = oracle;
-        this.configs = configs;
+        this.configs = cluster.topicConfigs();
         this.coverage = context.coverage();
         this.target = dev.balsa.proto.v1.TopicPartition.newBuilder()
                 .setTopic(oracle.topic())
                 .build();
         if (context.rollbacks().hasBegun()) {
             // Its predecessor may have left tiering off.
+            oracle.onDiscardInterrupted();
             switchOn(this::next);
         } else {
             next();
@@ -61,8 +75,10 @@ final class ArchiveAdmin extends ScriptedClient {
             } else if (choice == 2) {
                 switchOff(Map.of("remote.log.copy.disable", "true", "local.retention.ms", "-2"));
             } else if (choice == 3 && random.chance(0.5)) {
-                oracle.setDiscardingTieredRecords(true);
-                switchOff(Map.of("remote.storage.enable", "false", "remote.log.delete.on.disable", "true"));
+                discard(this::endDiscard);
+            } else if (choice == 4 && backups != null) {
+                // Some records then are both local and remote.
+                alter(Map.of("local.retention.ms", "-2"), () -> pause(random.between(1_000, 3_000), () -> discard(() -> backUp(backups))));
             } else {
                 lookUp();
             }
@@ -101,6 +117,37 @@ final class ArchiveAdmin extends ScriptedClient {
                 oracle.onRead(0, found < 0 ? endOffset : found, Map.of());
                 next();
             }
+        });
+    }
+
+    private void discard(Runnable then) {
+        oracle.setDiscardingTieredRecords(true);
+        oracle.setDiscardPending(true);
+        alter(OFF, then);
+    }
+
+    private void backUp(BackupLoad load) {
+        ask(
+                BackupServiceGrpc.getCreateBackupMethod(),
+                CreateBackupRequest.getDefaultInstance(),
+                response -> {
+                    load.requestRestore(response.getJob().getBackupId(), oracle.topic());
+                    endDiscard();
+                },
+                _ -> endDiscard());
+    }
+
+    private void endDiscard() {
+        pause(random.between(1, 3_000), () -> {
+            boolean hasDiscarded = cluster.machines().stream().allMatch(machine -> !machine.partitions().isEmpty())
+                    && SegmentObject.listedBy(cluster.machines()).stream()
+                            .noneMatch(segment -> segment.partition().topic().equals(oracle.topic()));
+            if (hasDiscarded) {
+                oracle.setDiscardPending(false);
+            } else {
+                oracle.onDiscardInterrupted();
+            }
+            switchOn(this::next);
         });
     }
 

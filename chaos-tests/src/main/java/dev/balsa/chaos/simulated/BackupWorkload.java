@@ -34,6 +34,7 @@ final class BackupWorkload implements Workload {
     private final BackupLoad load;
     private final @Nullable QueueWorkload queues;
     private final Clients clients;
+    private final PruningOracle pruning;
     private @Nullable Supplier<BackupOperator> operator;
 
     /** By backup id, the settings that the cluster had while it ran. */
@@ -44,6 +45,7 @@ final class BackupWorkload implements Workload {
         this.load = load;
         this.queues = queues;
         this.clients = new Clients(cluster.context());
+        this.pruning = new PruningOracle(cluster.machines().getFirst().store().bucket(), load::isDeleted);
         cluster.machines().forEach(machine -> machine.watchImages(this::onImage));
     }
 
@@ -52,7 +54,8 @@ final class BackupWorkload implements Workload {
                 .running()
                 .ifPresent(job -> settings.computeIfAbsent(job.getJob().getBackupId(), _ -> new HashSet<>())
                         .add(Settings.of(image)));
-        image.backups().damaged().forEach(object -> load.onMarkedDamaged(object.getKey()));
+        image.backups().scrub().getDamageList().forEach(damage -> load.onMarkedDamaged(damage.getKey()));
+        pruning.onImage(image);
     }
 
     private BackupOperator operator() {

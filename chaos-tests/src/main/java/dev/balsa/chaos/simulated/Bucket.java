@@ -1,45 +1,94 @@
 package dev.balsa.chaos.simulated;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.v1.BackupCondition;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** The objects of a simulated store. Fails the run as soon as a manifest names a missing or damaged object. */
+/**
+ * The objects of a simulated store. Damage changes only what the brokers see: the originals stay intact, for the checks
+ * and for the operator. Fails the run as soon as a manifest names an object without an intact original.
+ */
 final class Bucket {
-    private final MemoryObjectStore objects = new MemoryObjectStore();
-    /** The corrupt content that brokers read for some objects. The originals stay intact for the checks. */
-    private final MemoryObjectStore corrupted = new MemoryObjectStore();
+    /** What the brokers see of an object, until it is written, deleted or {@linkplain #putBack put back}. */
+    sealed interface Damage {
+        record Missing() implements Damage {}
 
+        /** HEAD succeeds and GET fails, as in MinIO for an object whose data has rotted. */
+        record Unreadable() implements Damage {}
+
+        record Corrupt(ByteString content) implements Damage {}
+    }
+
+    private final MemoryObjectStore objects = new MemoryObjectStore();
+    private final Map<String, Damage> damaged = new TreeMap<>();
     private final Coverage coverage;
 
-    /** The keys that each manifest names. */
-    private final Map<String, Set<String>> manifests = new TreeMap<>();
+    /** By URL, the buckets that a broker of this one can read backups from. */
+    private final Map<String, Bucket> reachable;
+
+    private final String url;
+
+    /** The keys that each backup needs, with all second copies but without its manifest, by its id. */
+    private final Map<String, Set<String>> backups = new TreeMap<>();
 
     /** A late write may bring a deleted manifest back for a while. */
     private final Set<String> deleted = new HashSet<>();
 
+    /** The ids of the backups whose deletion is committed. */
+    private final Set<String> deletedBackups = new HashSet<>();
+
+    /** The ids of the backups whose manifests the brokers may have missed when they deleted them. */
+    private final Set<String> hiddenBackups = new HashSet<>();
+
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
     private boolean expectsCorruption;
 
+    /** Keeps aside what is written here. */
+    private @Nullable Bucket successor;
+
     Bucket(Coverage coverage) {
-        this.coverage = coverage;
+        this(coverage, new HashMap<>());
     }
 
-    /** For reading only. */
+    private Bucket(Coverage coverage, Map<String, Bucket> reachable) {
+        this.coverage = coverage;
+        this.reachable = reachable;
+        this.url = "s3://simulated" + (reachable.isEmpty() ? "" : "-" + reachable.size());
+        reachable.put(url, this);
+    }
+
+    String url() {
+        return url;
+    }
+
+    Optional<Bucket> at(String otherUrl) {
+        return Optional.ofNullable(reachable.get(otherUrl));
+    }
+
+    /** Returns the originals, for reading only. */
     MemoryObjectStore objects() {
         return objects;
     }
@@ -57,102 +106,194 @@ final class Bucket {
         return failingCalls.test(operation, key);
     }
 
-    /** Stops verifying new manifests, which may inherit an object that a test has corrupted. */
+    /** Stops verifying new manifests, which may inherit an object whose original a test has damaged. */
     void expectCorruption() {
         expectsCorruption = true;
     }
 
-    /** Replaces an object for the brokers, until it is written, deleted or {@linkplain #putBack put back}. */
-    void corrupt(String key, byte[] bytes) {
-        try {
-            corrupted.put(key, bytes);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    // ---- damage ----
+
+    void damage(String key, Damage damage) {
+        damaged.put(key, damage);
+        if (isManifest(key) && damage instanceof Damage.Missing) {
+            hiddenBackups.add(ObjectKeys.backupId(key));
         }
     }
 
-    boolean isCorrupt(String key) {
-        return corrupted.contents(key).containsKey(key);
+    boolean isDamaged(String key) {
+        return damaged.containsKey(key);
     }
 
-    /** Returns the store from which a broker reads this key. */
-    MemoryObjectStore holding(String key) {
-        return isCorrupt(key) ? corrupted : objects;
+    /** Whether the brokers find the object, intact or not. */
+    boolean shows(String key) {
+        return original(key) != null && !(damaged.get(key) instanceof Damage.Missing);
+    }
+
+    /** Whether the object is damaged, and the store has no second copy or intact segment to rebuild it from. */
+    boolean isLost(String key) {
+        return isDamaged(key)
+                && !isManifest(key)
+                && ObjectKeys.otherCopy(key)
+                        .or(() -> ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey))
+                        .map(source -> isDamaged(source) || original(source) == null)
+                        .orElse(true);
     }
 
     void putBack() {
-        corrupted.contents("").keySet().forEach(corrupted::lose);
+        damaged.clear();
     }
 
-    /** Returns the corrupt objects of each backup that has any, by the key of its manifest. */
-    SortedMap<String, List<String>> corruptBackups() {
-        SortedMap<String, List<String>> backups = new TreeMap<>();
-        manifests.forEach((manifest, keys) -> backups.put(
-                manifest, keys.stream().filter(this::isCorrupt).sorted().toList()));
-        backups.values().removeIf(List::isEmpty);
-        return backups;
+    /** Returns the keys that a backup needs; none if it is deleted. */
+    Set<String> keysOf(String backupId) {
+        return backups.getOrDefault(backupId, Set.of());
     }
 
-    static boolean isSegment(String key) {
-        return key.contains("/topics/") && key.endsWith(".log");
+    // ---- other buckets ----
+
+    Bucket empty() {
+        return new Bucket(coverage, reachable);
     }
 
+    /** Returns another bucket with the originals, which does not verify manifests. */
     Bucket copy() {
-        Bucket copy = new Bucket(new Coverage());
+        Bucket copy = new Bucket(new Coverage(), reachable);
         objects.contents("").forEach(copy::putUnchecked);
+        copy.expectCorruption();
         return copy;
     }
 
-    Set<String> deletedKeys() {
-        return Collections.unmodifiableSet(deleted);
+    /** Gives that bucket the originals of later writes, which its brokers do not see. Null ends that. */
+    void setSuccessor(@Nullable Bucket next) {
+        successor = next;
     }
 
-    boolean isInBackup(String key) {
-        return manifests.values().stream().anyMatch(named -> named.contains(key));
+    /** Markers are not kept aside, since only an operator can supply one that is missing. */
+    private void keepAside(String key, byte[] bytes) {
+        byte[] before = original(key);
+        if (!Arrays.equals(before, bytes) && !key.contains("/claims/")) {
+            put(key, bytes);
+            if (!isMarker(key)) {
+                damage(key, before == null ? new Damage.Missing() : new Damage.Corrupt(ByteString.copyFrom(before)));
+            }
+        }
+    }
+
+    // ---- what the brokers see ----
+
+    byte[] get(String key, long position, int length) throws IOException {
+        return switch (damaged.get(key)) {
+            case null -> objects.get(key, position, length);
+            case Damage.Missing _ -> throw ObjectStoreException.notFound(key);
+            case Damage.Unreadable _ ->
+                throw new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, "the simulated store failed");
+            case Damage.Corrupt(ByteString content) ->
+                content.substring((int) Math.min(position, content.size()), (int) Math.min(position + length, content.size()))
+                        .toByteArray();
+        };
+    }
+
+    OptionalLong head(String key) throws IOException {
+        return switch (damaged.get(key)) {
+            case Damage.Missing _ -> OptionalLong.empty();
+            case Damage.Corrupt(ByteString content) -> OptionalLong.of(content.size());
+            case null, default -> objects.head(key);
+        };
+    }
+
+    ObjectStore.Page list(String prefix, String token) throws IOException {
+        ObjectStore.Page page = objects.list(prefix, token);
+        if (damaged.isEmpty()) {
+            return page;
+        }
+        List<ObjectStore.Listed> shown = new ArrayList<>();
+        for (ObjectStore.Listed object : page.objects()) {
+            head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key(), size)));
+        }
+        return new ObjectStore.Page(shown, page.nextToken());
+    }
+
+    // ---- changes ----
+
+    static boolean isMarker(String key) {
+        return key.contains("/markers/");
+    }
+
+    static boolean isManifest(String key) {
+        return key.endsWith(".manifest");
+    }
+
+    boolean wasDeleted(String key) {
+        return deleted.contains(key);
+    }
+
+    void onBackupsDeleted(List<String> backupIds) {
+        deletedBackups.addAll(backupIds);
     }
 
     void put(String key, byte[] bytes) {
         putUnchecked(key, bytes);
-        if (isSegment(key)) {
+        if (key.endsWith(".log")) {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
-        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsCorruption) {
-            manifests.put(key, verify(key));
-            coverage.count(Invariant.BACKUP_OBJECTS);
+        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !expectsCorruption) {
+            onManifest(key);
+        }
+        if (successor != null) {
+            successor.keepAside(key, bytes);
         }
     }
 
     void putUnchecked(String key, byte[] bytes) {
         try {
             objects.put(key, bytes);
-            corrupted.lose(key);
+            damaged.remove(key);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Set<String> verify(String manifest) {
-        Set<String> keys = new HashSet<>(Set.of(manifest));
+    private void onManifest(String key) {
+        String backupId = ObjectKeys.backupId(key);
         try {
-            List<StoredObject> named = new ArrayList<>();
-            StoredObjects.walk(objects, StoredObjects.readManifest(objects, manifest), named::add);
-            for (StoredObject object : named) {
-                StoredObjects.verify(objects, object);
-                keys.add(object.getKey());
+            BackupManifest manifest = StoredObjects.readManifest(objects, key);
+            if (!deletedBackups.contains(backupId) && !deleted.contains(key)) {
+                List<StoredObject> named = objectsOf(manifest);
+                boolean isPartial = manifest.getBackup().getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED;
+                for (StoredObject object : named) {
+                    // A rollback can bring back segments whose objects were deleted.
+                    if (!deleted.contains(object.getKey()) || !(isPartial || object.getKey().endsWith(".idx"))) {
+                        StoredObjects.verify(objects, object);
+                    }
+                }
+                backups.put(backupId, named.stream().map(StoredObject::getKey).collect(Collectors.toSet()));
+                coverage.count(Invariant.BACKUP_OBJECTS);
             }
         } catch (IOException e) {
-            throw Invariant.BACKUP_OBJECTS.violation(manifest + " was written, but " + e.getMessage(), e);
+            throw Invariant.BACKUP_OBJECTS.violation(key + " was written, but " + e.getMessage(), e);
         }
-        return keys;
+    }
+
+    /** Returns both copies of everything that a backup needs, except its manifest. */
+    List<StoredObject> objectsOf(BackupManifest manifest) throws IOException {
+        List<StoredObject> named = new ArrayList<>();
+        StoredObjects.walk(objects, manifest, object -> named.addAll(StoredObjects.copies(object)));
+        return named;
     }
 
     void delete(String key) {
         deleted.add(key);
-        manifests.remove(key);
-        if (isInBackup(key)) {
+        if (isManifest(key)) {
+            backups.remove(ObjectKeys.backupId(key));
+        }
+        backups.keySet().removeIf(id -> deletedBackups.contains(id) && hiddenBackups.contains(id));
+        if (backups.values().stream().anyMatch(needed -> needed.contains(key))) {
             throw Invariant.BACKUP_OBJECTS.violation(key + " was deleted, although a backup needs it");
         }
         objects.lose(key);
-        corrupted.lose(key);
+        damaged.remove(key);
         coverage.count(Coverage.Event.OBJECTS_DELETED);
+    }
+
+    private byte @Nullable [] original(String key) {
+        return objects.contents(key).get(key);
     }
 }

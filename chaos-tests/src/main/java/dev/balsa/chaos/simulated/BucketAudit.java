@@ -2,23 +2,24 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
-import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GetClusterRequest;
-import dev.balsa.proto.v1.ListOffsetsRequest;
-import dev.balsa.proto.v1.ListedOffset;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 
-/** Waits until the bucket holds only what topics and backups need, and the disks hold no closed tiered segment. */
+/** Waits until the bucket holds just the listed segments and the backups, and the disks hold no closed tiered segment. */
 final class BucketAudit extends ScriptedClient {
 
     private final Bucket bucket;
@@ -64,36 +65,32 @@ final class BucketAudit extends ScriptedClient {
     }
 
     private void audit() {
-        MetadataImage image = machines.getFirst().image();
-        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        MetadataImage image = SimulatedMachine.newestImage(machines);
         List<String> problems = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
-            for (int partition = 0;
-                    partition < topic.partitions().size() && !topic.name().startsWith("__");
-                    partition++) {
-                request.addPartitionsBuilder()
-                        .setEarliest(true)
-                        .getTargetBuilder()
-                        .setTopic(topic.name())
-                        .setPartition(partition);
-                if (!isExpiryPaused && deletesLocally(topic.configs())) {
-                    problems.addAll(closedSegments(topic.name() + "-" + partition));
-                }
+            if (!isExpiryPaused && deletesLocally(topic.configs())) {
+                topic.partitions().forEach(one -> problems.addAll(closedSegments(topic.name() + "-" + one.partition())));
             }
         }
-        ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
-            if (response.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
-                bucket.objects().contents("").keySet().stream()
-                        .filter(key -> !key.contains("/markers/") && !bucket.isInBackup(key))
-                        .filter(key -> !isInLog(key, image, response.getOffsetsList()))
-                        .filter(key ->
-                                !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
-                        .forEach(key -> problems.add("nothing needs " + key));
-                isDone = problems.isEmpty();
-                surplus = String.join(", ", problems.stream().limit(4).toList());
-                pause(500, isDone ? this::rest : this::takeOverIfAsked);
+        Set<String> needed = new TreeSet<>();
+        SegmentObject.listedBy(machines).forEach(segment -> needed.addAll(List.of(segment.logKey(), segment.indexKey())));
+        for (BackupManifest manifest : image.backups().backups()) {
+            String key = SimulatedMachine.objectKeys(machines).manifest(manifest.getBackup().getBackupId());
+            needed.addAll(List.of(key, ObjectKeys.otherCopy(key).orElseThrow()));
+            try {
+                bucket.objectsOf(manifest).forEach(object -> needed.add(object.getKey()));
+            } catch (IOException e) {
+                problems.add(key + " is listed, but " + e.getMessage());
             }
-        });
+        }
+        bucket.objects().contents("").keySet().stream()
+                .filter(key -> !needed.remove(key) && !Bucket.isMarker(key))
+                .filter(key -> !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
+                .forEach(key -> problems.add("nothing needs " + key));
+        needed.forEach(key -> problems.add("the store lacks " + key));
+        isDone = problems.isEmpty();
+        surplus = String.join(", ", problems.stream().limit(4).toList());
+        pause(500, isDone ? this::rest : this::takeOverIfAsked);
     }
 
     private boolean isOfLostTopic(String key, MetadataImage image) {
@@ -113,16 +110,5 @@ final class BucketAudit extends ScriptedClient {
                 .filter(machine -> machine.segments(partition).size() > 1)
                 .map(machine -> "broker " + machine.id() + " keeps " + machine.segments(partition) + " of " + partition)
                 .toList();
-    }
-
-    private static boolean isInLog(String key, MetadataImage image, List<ListedOffset> logStarts) {
-        return SegmentObject.of(key, image).stream()
-                .anyMatch(object -> logStarts.stream()
-                        .anyMatch(start -> start.getTarget()
-                                        .getTopic()
-                                        .equals(object.partition().topic())
-                                && start.getTarget().getPartition()
-                                        == object.partition().partition()
-                                && start.getOffset() < object.nextOffset()));
     }
 }

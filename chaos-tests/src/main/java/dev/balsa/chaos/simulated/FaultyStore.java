@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** One machine's access to a {@link Bucket}. A call takes no time unless it hangs, so latency delays the tasks. */
@@ -30,7 +31,7 @@ final class FaultyStore implements ObjectStore {
     record Hang(SuspendedCall call, CompletableFuture<Boolean> end) {}
 
     private final SimulatedWorld world;
-    private final Bucket bucket;
+    private Bucket bucket;
     private final int host;
     private final int latencyMs;
     private final Randomness random;
@@ -50,6 +51,21 @@ final class FaultyStore implements ObjectStore {
 
     Bucket bucket() {
         return bucket;
+    }
+
+    /** Sends the following calls to another bucket. */
+    void use(Bucket other) {
+        bucket = other;
+    }
+
+    /** Returns a view of the bucket with this URL that has none of the machine's faults, and that it must not change. */
+    FaultyStore source(String url) throws ObjectStoreException {
+        Bucket other = bucket.at(url)
+                .orElseThrow(() -> new ObjectStoreException(
+                        ObjectStoreException.Kind.MISCONFIGURED, "there is no object store " + url));
+        FaultyStore source = new FaultyStore(world, other, host);
+        source.forbidChanges(_ -> true);
+        return source;
     }
 
     void inject(Fault fault) {
@@ -101,8 +117,9 @@ final class FaultyStore implements ObjectStore {
         isHidden = keys;
     }
 
-    long nextDelayUs() {
-        return random.between(100, SimulatedRun.us(latencyMs + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
+    /** @param isScrub whether the task is one of the many of a scrub, which would otherwise outlast a run */
+    long nextDelayUs(boolean isScrub) {
+        return random.between(100, SimulatedRun.us((isScrub ? latencyMs / 10 : latencyMs) + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
     }
 
     private int level(FaultKind kind, Parameter parameter) {
@@ -127,16 +144,16 @@ final class FaultyStore implements ObjectStore {
 
     @Override
     public void copy(String fromKey, String toKey) throws IOException {
-        write(toKey, bucket.holding(fromKey).get(fromKey, 0, Integer.MAX_VALUE));
+        write(toKey, bucket.get(fromKey, 0, Integer.MAX_VALUE));
     }
 
-    /** Leaves existing objects to {@link ObjectCorruption}, since nothing would put these back. */
+    /** Leaves existing objects to {@link ObjectFaults}, since nothing would put these back. */
     private void write(String key, byte[] bytes) throws IOException {
         if (bucket.objects().head(key).isEmpty() && strikes(FaultKind.STORE_DAMAGE)) {
             call("damaged put", key);
             bucket.putUnchecked(key, damage(bytes));
         } else {
-            change("put", key, () -> bucket.put(key, bytes));
+            change("put", key, target -> target.put(key, bytes));
         }
     }
 
@@ -146,26 +163,26 @@ final class FaultyStore implements ObjectStore {
         if (isHidden.test(key)) {
             throw ObjectStoreException.notFound(key);
         }
-        bucket.coverage().count(Coverage.Event.CORRUPT_OBJECTS_READ, bucket.isCorrupt(key) ? 1 : 0);
-        byte[] bytes = bucket.holding(key).get(key, position, length);
+        bucket.coverage().count(Coverage.Event.DAMAGED_OBJECTS_READ, bucket.isDamaged(key) ? 1 : 0);
+        byte[] bytes = bucket.get(key, position, length);
         return strikes(FaultKind.STORE_DAMAGE) ? damage(bytes) : bytes;
     }
 
     @Override
     public OptionalLong head(String key) throws IOException {
         call("head", key);
-        return bucket.holding(key).head(key);
+        return bucket.head(key);
     }
 
     @Override
     public Page list(String prefix, String token) throws IOException {
         call("list", prefix);
-        return bucket.objects().list(prefix, token);
+        return bucket.list(prefix, token);
     }
 
     @Override
     public void delete(String key) throws IOException {
-        change("delete", key, () -> bucket.delete(key));
+        change("delete", key, target -> target.delete(key));
     }
 
     private byte[] damage(byte[] bytes) {
@@ -179,7 +196,9 @@ final class FaultyStore implements ObjectStore {
         return random.chance(0.3) ? Arrays.copyOf(bytes, position) : damaged;
     }
 
-    private void change(String operation, String key, Runnable effect) throws ObjectStoreException {
+    private void change(String operation, String key, Consumer<Bucket> change) throws ObjectStoreException {
+        Bucket target = bucket;
+        Runnable effect = () -> change.accept(target);
         send(operation, key);
         if (isForeign.test(key)) {
             failRun(Invariant.FOREIGN_OBJECT.violation("A restored cluster tried to " + operation + " " + key));

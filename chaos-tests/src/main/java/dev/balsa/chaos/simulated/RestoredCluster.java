@@ -17,7 +17,6 @@ import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A new cluster of another size on the same store. It restores a whole backup while its brokers and the store fail. */
+/** A new cluster of another size that restores a whole backup while its brokers and its store fail. */
 final class RestoredCluster {
     private static final Invariant INVARIANT = Invariant.CLUSTER_RESTORE;
 
@@ -37,6 +36,10 @@ final class RestoredCluster {
     private final Randomness random;
     private final Waiter waiter;
     private final List<SimulatedMachine> machines = new ArrayList<>();
+
+    /** Empty if the cluster uses the store of the original. */
+    private final String sourceUrl;
+
     private boolean isAccepted;
     private boolean isComplete;
 
@@ -50,12 +53,16 @@ final class RestoredCluster {
         this.random = original.world().random("restored-cluster");
         this.waiter = new Waiter(original.world());
         int size = random.chance(0.3) ? 1 : original.brokers().size() == 3 ? random.pick(List.of(2, 4, 4)) : 3;
+        Bucket source = model.store().bucket();
+        Bucket own = original.world().random("restored-store").chance(0.3) ? source.empty() : source;
+        this.sourceUrl = own.equals(source) ? "" : source.url();
         for (int id = 1; id <= size; id++) {
             SimulatedMachine machine = model.inNewCluster(id, size, (_, reason) -> {
                 throw INVARIANT.violation("A broker exited: " + reason);
             });
             machine.addOptions(
                     Map.of("offsets.topic.num.partitions", "3", "transaction.state.log.num.partitions", "1"));
+            machine.connect(own);
             machine.store().forbidChanges(key -> key.contains(originalId));
             machines.add(machine);
         }
@@ -75,6 +82,7 @@ final class RestoredCluster {
                 RestoreBackupRequest.newBuilder()
                         .setBackupId(backupId)
                         .setRequestId("all")
+                        .setSourceUrl(sourceUrl)
                         .build(),
                 _ -> follow(operator));
         waiter.until(INVARIANT, () -> isAccepted, operator::obstacle);
@@ -95,10 +103,7 @@ final class RestoredCluster {
             crash(machines);
         }
         run(check, check::topicAndOffsets);
-        MetadataImage image = machines.stream()
-                .map(SimulatedMachine::image)
-                .max(Comparator.comparingLong(MetadataImage::version))
-                .orElseThrow();
+        MetadataImage image = SimulatedMachine.newestImage(machines);
         load.sources().stream()
                 .skip(1)
                 .filter(source -> image.topic(source.topic().topic()) != null)
@@ -120,8 +125,9 @@ final class RestoredCluster {
         operator.ask(
                 BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
                     BackupJob job = status.getJobsList().getLast();
-                    if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
-                        throw INVARIANT.violation("The restore failed: " + job.getError());
+                    if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED
+                            || job.getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL) {
+                        throw INVARIANT.violation("The restore failed: " + job.getError() + job.getLostList());
                     } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
                         isComplete = true;
                         operator.rest();

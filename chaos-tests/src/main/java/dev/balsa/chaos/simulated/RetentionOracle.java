@@ -77,6 +77,9 @@ final class RetentionOracle {
 
     private long deletedUntilMs = -1;
 
+    private long sparedOffset;
+    private boolean isDiscardPending;
+
     /**
      * @param nowMs the true time
      * @param clockErrorMs see {@link ClockErrors#boundMs}
@@ -141,6 +144,22 @@ final class RetentionOracle {
     /** From the request that disables tiering until it is enabled again, any record that was sent may be deleted. */
     void setDiscardingTieredRecords(boolean isDiscarding) {
         deletedUntilMs = isDiscarding ? NEVER : Math.min(deletedUntilMs, nowMs.getAsLong());
+    }
+
+    /** Reports whether the options tell the partition to delete tiered records that it may still have. */
+    void setDiscardPending(boolean isPending) {
+        isDiscardPending = isPending;
+    }
+
+    /** Reports that the options change again before the partition has deleted those records. */
+    void onDiscardInterrupted() {
+        sparedOffset = endOffset;
+        isDiscardPending = false;
+    }
+
+    /** A backup may have options that delete the records below this offset, although the partition has not. */
+    long discardableOffset() {
+        return isDiscardPending ? Long.MAX_VALUE : sparedOffset;
     }
 
     Write onWriteInvoked(String key, long[] values) {

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
@@ -12,7 +11,6 @@ import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import java.util.ArrayDeque;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,15 +24,11 @@ final class ReturnedRecordsCleaner extends ScriptedClient {
 
     ReturnedRecordsCleaner(ClientProcess process, SimulatedCluster cluster, Bucket bucket) {
         super(process, cluster.main());
-        MetadataImage image = cluster.machines().stream()
-                .map(SimulatedMachine::image)
-                .max(Comparator.comparingLong(MetadataImage::version))
-                .orElseThrow();
         Map<TopicPartition, Long> ends = new TreeMap<>();
-        for (String key : bucket.deletedKeys()) {
-            SegmentObject.of(key, image)
-                    .ifPresent(object -> ends.merge(object.partition(), object.nextOffset(), Math::max));
-        }
+        SegmentObject.listedBy(cluster.machines()).stream()
+                .filter(segment -> segment.isReleased() && bucket.wasDeleted(segment.logKey()))
+                .filter(segment -> !bucket.shows(segment.logKey()))
+                .forEach(segment -> ends.merge(segment.partition(), segment.nextOffset(), Math::max));
         remaining.addAll(ends.entrySet());
         next();
     }

@@ -1,25 +1,51 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.client.TopicPartition;
-import java.util.Optional;
-import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 
-/** The object of a tiered segment, whose records end before {@code nextOffset}. */
-record SegmentObject(TopicPartition partition, long nextOffset) {
-    private static final Pattern KEY = Pattern.compile("clusters/[^/]+/topics/([^/]+)/(\\d+)/\\d+-(\\d+)-.*");
-
-    /** Empty unless the key is that of a segment of an existing topic. */
-    static Optional<SegmentObject> of(String key, MetadataImage image) {
-        Matcher parts = KEY.matcher(key);
-        TopicImage topic = parts.matches() ? image.topic(UUID.fromString(parts.group(1))) : null;
-        return topic == null
-                ? Optional.empty()
-                : Optional.of(new SegmentObject(
-                        new TopicPartition(topic.name(), Integer.parseInt(parts.group(2))),
-                        Long.parseLong(parts.group(3))));
+/**
+ * A tiered segment that a partition lists.
+ *
+ * @param nextOffset exclusive
+ * @param isReleased whether the replicas may have deleted its records
+ */
+record SegmentObject(TopicPartition partition, String logKey, String indexKey, long nextOffset, boolean isReleased) {
+    /** Returns the segments of every partition, according to the running replica that has applied the most. */
+    static List<SegmentObject> listedBy(List<SimulatedMachine> machines) {
+        MetadataImage image = SimulatedMachine.newestImage(machines);
+        Map<String, PartitionReplica> newest = new TreeMap<>();
+        for (SimulatedMachine machine : machines) {
+            for (PartitionReplica replica : machine.partitions()) {
+                if (image.topic(replica.topicId()) != null) {
+                    newest.merge(
+                            replica.partition().toString(),
+                            replica,
+                            BinaryOperator.maxBy(Comparator.comparingLong(PartitionReplica::appliedIndex)));
+                }
+            }
+        }
+        List<SegmentObject> listed = new ArrayList<>();
+        for (PartitionReplica replica : newest.values()) {
+            ObjectKeys keys = SimulatedMachine.objectKeys(machines);
+            RemoteSegments remote = replica.remoteSegments();
+            int number = replica.partition().partition();
+            remote.segments()
+                    .forEach(segment -> listed.add(new SegmentObject(
+                            new TopicPartition(replica.partition().topic(), number),
+                            keys.segmentLog(replica.topicId(), number, segment).getKey(),
+                            keys.segmentIndex(replica.topicId(), number, segment).getKey(),
+                            segment.extent().nextOffset(),
+                            Math.max(segment.extent().baseOffset(), remote.startOffset()) < remote.localStartOffset())));
+        }
+        return listed;
     }
 }

@@ -56,6 +56,7 @@ final class SimulatedInjector {
     private final SimulatedSupervisor supervisor;
     private final SimulatedOperator operator;
     private final DiskCorruption corruption;
+    private final ObjectFaults objectFaults;
     private int activeFaults;
     private int begunFaults;
     private boolean isFinished;
@@ -73,6 +74,7 @@ final class SimulatedInjector {
         this.supervisor = new SimulatedSupervisor(world, machines);
         this.operator = new SimulatedOperator(context, supervisor, admin);
         this.corruption = new DiskCorruption(world, machines, supervisor, admin);
+        this.objectFaults = new ObjectFaults(cluster);
     }
 
     /** Starts the brokers on empty disks, with the plan's bootstrap crashes. */
@@ -180,8 +182,7 @@ final class SimulatedInjector {
             case ROLLING_RESTART -> restartInTurn(brokers, healed);
             case BIT_FLIP, TRUNCATE -> corruption.run(planned, machine(brokers.getFirst()), healed);
             case STORE_HANG -> HungStoreProbe.run(context, planned.durationMs(), inject(planned, brokers), healed);
-            case OBJECT_CORRUPTION ->
-                new ObjectCorruption(context, machine(1).store().bucket(), planned).run(healed);
+            case OBJECT_CORRUPTION, OBJECT_LOSS, OBJECT_HIDING, STORE_FORK -> objectFaults.run(planned, healed);
             default -> {
                 Runnable undo = inject(planned, brokers);
                 world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {

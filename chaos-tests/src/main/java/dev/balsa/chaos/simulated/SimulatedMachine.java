@@ -4,6 +4,8 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.server.Broker;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,6 +41,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine: a disk, a clock and at most one broker process. */
@@ -171,18 +175,17 @@ final class SimulatedMachine {
         return twin;
     }
 
-    /** Returns a stopped machine of another cluster, with this one's options and object store. */
+    /** Returns a stopped machine of another cluster, with this one's options. */
     SimulatedMachine inNewCluster(int brokerId, int size, ExitListener listener) {
         SimulatedMachine other = new SimulatedMachine(world, network, brokerId, Hosts.FIRST_RESTORED, size, listener);
         other.extraOptions.putAll(extraOptions);
-        other.connect(store().bucket());
         return other;
     }
 
     /** Sets the object store for the following starts. */
     void connect(Bucket bucket) {
         objectStore = new FaultyStore(world, bucket, host());
-        addOptions(TieredTopics.brokerOptions("s3://simulated"));
+        addOptions(TieredTopics.brokerOptions(bucket.url()));
     }
 
     boolean hasStore() {
@@ -254,6 +257,29 @@ final class SimulatedMachine {
     MetadataImage image() {
         Broker broker = process == null || node == null ? null : node.broker();
         return broker == null ? MetadataImage.EMPTY : broker.image();
+    }
+
+    static MetadataImage newestImage(List<SimulatedMachine> machines) {
+        return machines.stream()
+                .map(SimulatedMachine::image)
+                .max(Comparator.comparingLong(MetadataImage::version))
+                .orElseThrow();
+    }
+
+    /** Returns the keys of the cluster; at least one of these machines must have a broker. */
+    static ObjectKeys objectKeys(List<SimulatedMachine> machines) {
+        return machines.stream()
+                .flatMap(machine -> Stream.ofNullable(machine.node()))
+                .flatMap(running -> Stream.ofNullable(running.broker()))
+                .map(broker -> new ObjectKeys(broker.clusterId()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Returns the broker's replicas, for inspection only; empty while there is no broker. */
+    List<PartitionReplica> partitions() {
+        Broker broker = process == null || node == null ? null : node.broker();
+        return broker == null ? List.of() : broker.replicas().all();
     }
 
     /**

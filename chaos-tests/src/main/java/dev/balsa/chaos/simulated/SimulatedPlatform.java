@@ -33,7 +33,6 @@ final class SimulatedPlatform implements BrokerPlatform {
     private static final String DERIVED_STATE = "balsa-state-";
     private static final String SEGMENT_READS = "balsa-cold-read-";
     private static final String OBJECT_STORE = "balsa-object-";
-    private static final String REMOTE_READS = "balsa-object-read-";
     private static final long HANDOVER_US = 15;
     private static final long READ_MAX_US = 600;
 
@@ -101,7 +100,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         }
         FaultyStore objects = store;
         if (objects != null && name.startsWith(OBJECT_STORE)) {
-            return new StoreWorkers(process, objects, name.equals(REMOTE_READS), threads, queued);
+            return new StoreWorkers(process, objects, name, threads, queued);
         }
         LongSupplier delayUs =
                 name.startsWith(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
@@ -111,6 +110,11 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Override
     public Optional<ObjectStore> objectStore() {
         return Optional.ofNullable(store);
+    }
+
+    @Override
+    public ObjectStore sourceStore(String url) throws IOException {
+        return Objects.requireNonNull(store).source(url);
     }
 
     @Override

@@ -10,14 +10,16 @@ final class StoreWorkers extends ThreadlessExecutor {
     private final SimulatedProcess process;
     private final FaultyStore store;
     private final boolean servesReads;
+    private final boolean scrubs;
     private final int queueCapacity;
     private final Deque<Runnable> queue = new ArrayDeque<>();
     private int idleThreads;
 
-    StoreWorkers(SimulatedProcess process, FaultyStore store, boolean servesReads, int threads, int queueCapacity) {
+    StoreWorkers(SimulatedProcess process, FaultyStore store, String name, int threads, int queueCapacity) {
         this.process = process;
         this.store = store;
-        this.servesReads = servesReads;
+        this.servesReads = name.equals("balsa-object-read-");
+        this.scrubs = name.equals("balsa-object-scrub-");
         this.idleThreads = threads;
         this.queueCapacity = queueCapacity;
     }
@@ -28,7 +30,7 @@ final class StoreWorkers extends ThreadlessExecutor {
             throw new RejectedExecutionException("shut down or full");
         }
         store.bucket().coverage().count(Coverage.Event.REMOTE_READS, servesReads ? 1 : 0);
-        process.in(store.nextDelayUs(), () -> {
+        process.in(store.nextDelayUs(scrubs), () -> {
             queue.add(task);
             runQueued();
         });

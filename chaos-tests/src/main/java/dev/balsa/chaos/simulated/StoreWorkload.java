@@ -5,6 +5,7 @@ import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.proto.v1.ClusterProblem;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +25,12 @@ final class StoreWorkload implements Workload {
         this.cluster = cluster;
         this.cleaners = new Clients(cluster.context());
         this.bucket = new Bucket(cluster.world().coverage());
+        cluster.addOptions(Map.of(
+                "object.store.scrub.interval.ms", "5000", "object.store.scrub.bytes.per.second", "1000000000"));
         for (SimulatedMachine machine : cluster.machines()) {
             machine.connect(bucket);
             machine.watchImages(image -> {
+                bucket.onBackupsDeleted(image.backups().deleted());
                 if (cluster.main().rollbacks().isActive()) {
                     rolledBackTopics.addAll(image.tieredTopics());
                     image.topics().values().forEach(topic -> rolledBackTopics.add(topic.id()));

@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.chaos.workload.BackupLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -13,16 +14,22 @@ final class TieringWorkload implements Workload {
 
     private final SimulatedCluster cluster;
     private final RetentionOracle oracle;
+    private final @Nullable BackupLoad backups;
     private final Clients writers;
     private final Clients others;
     private @Nullable Supplier<RetentionScanner> scanner;
     private @Nullable Supplier<ArchiveAdmin> admin;
 
-    TieringWorkload(SimulatedCluster cluster) {
+    /** @param backups null unless the seed takes backups */
+    TieringWorkload(SimulatedCluster cluster, @Nullable BackupLoad backups) {
+        this.backups = backups;
         this.cluster = cluster;
         this.oracle = RetentionOracle.of(TOPIC, cluster);
         this.writers = new Clients(cluster.context());
         this.others = new Clients(cluster.context());
+        if (backups != null) {
+            backups.add(new BackupLoad.Source(cluster.main().withTopic(TOPIC, 1), false, oracle::discardableOffset));
+        }
     }
 
     @Override
@@ -34,7 +41,7 @@ final class TieringWorkload implements Workload {
     public void start() {
         WorkloadContext main = cluster.main();
         scanner = others.start(process -> new RetentionScanner(process, main, oracle), 300, 2_500);
-        admin = others.start(process -> new ArchiveAdmin(process, main, oracle, cluster.topicConfigs()), 1, 1);
+        admin = others.start(process -> new ArchiveAdmin(process, cluster, oracle, backups), 1, 1);
         writers.start(process -> new RetentionWriter(process, main, oracle), 1, 800);
         if (cluster.has(Feature.TOPIC_CHURN)) {
             writers.start(process -> new TieredChurn(process, main), 1, 800);

@@ -43,7 +43,7 @@ record Workloads(RecordWorkload records, List<Workload> all) {
             all.add(retention);
         }
         if (cluster.has(Feature.TIERING)) {
-            all.add(new TieringWorkload(cluster));
+            all.add(new TieringWorkload(cluster, backups));
         }
         if (cluster.has(Feature.COMPACTION)) {
             all.add(new CompactionWorkload(cluster, topics.compaction()));
@@ -105,18 +105,15 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (cluster.has(Feature.IDLE)) {
             backups.add(topics.idle(), false);
         }
-        if (cluster.has(Feature.TIERING)) {
-            backups.add(topics.main().withTopic(TieringWorkload.TOPIC, 1), false);
-        }
         if (retention != null) {
             RetentionWorkload.TOPICS.forEach(
-                    name -> backups.add(topics.main().withTopic(name, 1), retention.mayBeCompacted(name)));
+                    name -> backups.addExpiring(topics.main().withTopic(name, 1), retention.mayBeCompacted(name)));
         }
         if (cluster.has(Feature.COMPACTION)) {
             backups.add(topics.compaction());
         }
         if (cluster.has(Feature.QUEUES)) {
-            backups.add(topics.queues().jobs(), topics.queues().isCompacted());
+            backups.addExpiring(topics.queues().jobs(), topics.queues().isCompacted());
         }
     }
 }

@@ -5,8 +5,10 @@ import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -23,8 +25,12 @@ public final class BackupLoad {
      * A topic that is restored and compared with its original.
      *
      * @param isCompacted whether it is compacted at any time
+     * @param expirableOffset the options of a restored copy may delete the records below it before the original does
      */
-    public record Source(WorkloadContext topic, boolean isCompacted) {}
+    public record Source(WorkloadContext topic, boolean isCompacted, LongSupplier expirableOffset) {}
+
+    /** A topic of a backup that the operator is to restore. */
+    record Wanted(String backupId, Source source) {}
 
     final Coverage coverage;
     final CutLedger ledger;
@@ -32,6 +38,8 @@ public final class BackupLoad {
     final Set<String> deleted = ConcurrentHashMap.newKeySet();
 
     final Map<String, KeyLedger> keyLedgers = new ConcurrentHashMap<>();
+    final Queue<Wanted> wanted = new ConcurrentLinkedQueue<>();
+
     private final WorkloadContext main;
     private final List<Source> sources = new CopyOnWriteArrayList<>();
     private final Map<String, Long> beganMs = new ConcurrentHashMap<>();
@@ -52,14 +60,35 @@ public final class BackupLoad {
         return main;
     }
 
-    /** Adds a {@link Source}. */
+    public void add(Source source) {
+        sources.add(source);
+    }
+
+    /** Adds a topic that keeps its log start. */
     public void add(WorkloadContext topic, boolean isCompacted) {
-        sources.add(new Source(topic, isCompacted));
+        add(new Source(topic, isCompacted, () -> 0));
+    }
+
+    /** Adds a topic whose records may expire at any time. */
+    public void addExpiring(WorkloadContext topic, boolean isCompacted) {
+        add(new Source(topic, isCompacted, () -> Long.MAX_VALUE));
+    }
+
+    /** Has the operator restore this source once the backup is complete. */
+    public void requestRestore(String backupId, String topic) {
+        sources.stream()
+                .filter(source -> source.topic().topic().equals(topic))
+                .forEach(source -> wanted.add(new Wanted(backupId, source)));
+    }
+
+    /** Whether an operator has asked to delete the backup. */
+    public boolean isDeleted(String backupId) {
+        return deleted.contains(backupId);
     }
 
     public void add(CompactionLoad compaction) {
         for (CompactionLoad.Topic topic : compaction.topics()) {
-            add(topic.context(), true);
+            addExpiring(topic.context(), true);
             keyLedgers.put(topic.context().topic(), topic.ledger());
         }
     }

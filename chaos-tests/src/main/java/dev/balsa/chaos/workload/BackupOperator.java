@@ -1,10 +1,12 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterConfigsRequest;
 import dev.balsa.proto.v1.Backup;
+import dev.balsa.proto.v1.BackupCondition;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
@@ -18,6 +20,7 @@ import dev.balsa.proto.v1.GetBackupStatusRequest;
 import dev.balsa.proto.v1.ListBackupsRequest;
 import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.RestoreBackupRequest;
+import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import java.util.LinkedHashSet;
@@ -27,11 +30,15 @@ import java.util.function.Consumer;
 
 /** Takes, schedules, cancels, verifies and deletes backups, and restores their topics under new names. */
 public final class BackupOperator extends ScriptedClient {
+    /** The number of scheduled backups that a schedule keeps. */
+    public static final int KEEP = 2;
+
     private final BackupLoad load;
     private final SequencedSet<String> listed = new LinkedHashSet<>();
 
     private List<Backup> backups = List.of();
     private long lastStatusMs = Long.MIN_VALUE;
+    private String runningId = "";
     private int requests;
     private boolean hasListingProblems;
     private boolean isFinishing;
@@ -67,8 +74,15 @@ public final class BackupOperator extends ScriptedClient {
 
     private void choose() {
         int choice = random.between(0, 9);
-        if (isFinishing) {
+        BackupLoad.Wanted wanted = load.wanted.peek();
+        List<String> damaged = damagedIds();
+        if (wanted != null && !wanted.backupId().equals(runningId)) {
+            load.wanted.remove();
+            restore(wanted.backupId(), wanted.source(), this::next);
+        } else if (isFinishing) {
             schedule(0, this::lastRound);
+        } else if (!damaged.isEmpty() && context.rollbacks().hasBegun()) {
+            deleteReturned(damaged.getFirst(), this::next);
         } else if (hasListingProblems && !listed.isEmpty()) {
             // The store is damaging responses, which a verification would rarely meet by chance.
             verify(List.of(listed.getLast()), "", this::next);
@@ -88,6 +102,54 @@ public final class BackupOperator extends ScriptedClient {
 
     private void lastRound() {
         isLastRound = true;
+        if (context.rollbacks().hasBegun() || !damagedIds().isEmpty()) {
+            scrub(this::deleteDamaged);
+        } else {
+            backUpAndRestore();
+        }
+    }
+
+    private List<String> damagedIds() {
+        return backups.stream()
+                .filter(backup -> backup.getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED)
+                .map(Backup::getBackupId)
+                .toList();
+    }
+
+    private void scrub(Runnable then) {
+        ask(
+                BackupServiceGrpc.getScrubStoreMethod(),
+                ScrubStoreRequest.getDefaultInstance(),
+                started -> ask(
+                        BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
+                            if (status.getScrub().getCompleted() >= started.getNumber()) {
+                                then.run();
+                            }
+                        }));
+    }
+
+    /** The store has all its objects again, so only a rollback explains a damaged backup. */
+    private void deleteDamaged() {
+        list(() -> {
+            List<String> damaged = damagedIds();
+            if (damaged.isEmpty()) {
+                backUpAndRestore();
+            } else if (context.rollbacks().hasBegun()) {
+                deleteReturned(damaged.getFirst(), this::deleteDamaged);
+            } else {
+                load.report(damaged.getFirst(), "listing", List.of("is damaged without a fault"));
+                delete(damaged.getFirst(), this::deleteDamaged);
+            }
+        });
+    }
+
+    /** A rollback can bring back a backup, or segments of one, whose objects have been deleted. */
+    private void deleteReturned(String backupId, Runnable then) {
+        load.coverage.count(Allowance.ROLLED_BACK_OPERATION);
+        delete(backupId, then);
+    }
+
+    private void backUpAndRestore() {
         Runnable done = () -> {
             isDone = true;
             rest();
@@ -109,6 +171,12 @@ public final class BackupOperator extends ScriptedClient {
                     .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
                     .forEach(job -> load.onBackupSeen(job.getBackupId(), lastStatusMs));
             lastStatusMs = invokedMs;
+            runningId = response.getJobsList().stream()
+                    .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
+                    .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_RUNNING)
+                    .map(BackupJob::getBackupId)
+                    .findFirst()
+                    .orElse("");
             then.accept(response.getJobsList());
         });
     }
@@ -144,7 +212,7 @@ public final class BackupOperator extends ScriptedClient {
     private void schedule(long intervalMs, Runnable then) {
         var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
         request.addChangesBuilder().setName("backup.interval.ms").setValue(Long.toString(intervalMs));
-        request.addChangesBuilder().setName("backup.keep").setValue(intervalMs == 0 ? "100" : "2");
+        request.addChangesBuilder().setName("backup.keep").setValue(intervalMs == 0 ? "100" : Integer.toString(KEEP));
         ask(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> then.run());
     }
 
@@ -166,19 +234,25 @@ public final class BackupOperator extends ScriptedClient {
             if (!isLastRound && random.chance(0.1)) {
                 pause(random.between(0, 200), () -> delete(job.getBackupId(), then));
             } else {
-                await(job, then, then);
+                await(job, _ -> then.run(), then);
             }
         });
     }
 
-    private void await(BackupJob started, Runnable complete, Runnable failed) {
+    private void await(BackupJob started, Consumer<BackupJob> complete, Runnable failed) {
         status(jobs -> {
             BackupJob job = jobs.stream()
                     .filter(each -> each.getJobId().equals(started.getJobId()))
                     .findFirst()
                     .orElse(started);
             if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
-                complete.run();
+                complete.accept(job);
+            } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL) {
+                load.coverage.count(Coverage.Event.PARTIAL_JOBS);
+                if (isLastRound) {
+                    load.report(job.getBackupId(), "job", List.of("is partial without a fault: " + job.getLostList()));
+                }
+                complete.accept(job);
             } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
                 load.coverage.count(Coverage.Event.JOBS_FAILED);
                 context.history().event(new HistoryEvent.Note(job.getKind() + " failed: " + job.getError(), null));
@@ -230,9 +304,18 @@ public final class BackupOperator extends ScriptedClient {
                 DeleteTopicRequest.newBuilder().setName(name).build(),
                 _ -> then.run(),
                 on(then, ErrorReason.UNKNOWN_TOPIC));
-        Runnable check = () -> {
+        boolean isPartial = random.chance(damagedIds().contains(backupId) ? 0.8 : 0.15);
+        Consumer<BackupJob> check = job -> {
             load.coverage.count(Coverage.Event.TOPIC_RESTORES);
-            new RestoreCheck(load, backupId, this, this).topic(source, name, drop);
+            if (job.getTotalLost() > 0 && !isPartial) {
+                load.report(backupId, "job", List.of("is partial without a request: " + job.getLostList()));
+            }
+            if (job.getTotalLost() > job.getLostCount()) {
+                drop.run();
+            } else {
+                // The restored options take effect after the job.
+                pause(random.between(0, 1_000), () -> new RestoreCheck(load, backupId, this, this, job.getLostList()).topic(source, name, drop));
+            }
         };
         ask(
                 BackupServiceGrpc.getRestoreBackupMethod(),
@@ -241,9 +324,10 @@ public final class BackupOperator extends ScriptedClient {
                         .setBackupId(backupId)
                         .setTopic(source.topic().topic())
                         .setNewName(name)
+                        .setPartial(isPartial)
                         .build(),
                 response -> await(response.getJob(), check, drop),
-                // The schedule may have deleted the backup, and a compacted topic may be younger than it.
-                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.INVALID_REQUEST));
+                // The backup may be deleted or damaged, and a compacted topic may be younger than it.
+                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.INVALID_REQUEST, ErrorReason.OBJECT_CORRUPT));
     }
 }

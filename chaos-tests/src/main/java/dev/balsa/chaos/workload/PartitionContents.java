@@ -7,11 +7,13 @@ import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.LostRange;
 import dev.balsa.proto.v1.Record;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -100,6 +102,23 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
             }
         }
         return wrong;
+    }
+
+    /** Returns these contents without the offsets of these ranges. */
+    PartitionContents without(List<LostRange> lost) {
+        var rest = new PartitionContents(start, end, new TreeMap<>(all), new TreeMap<>(committed));
+        for (LostRange range : lost) {
+            rest.all.subMap(range.getStartOffset(), range.getEndOffset()).clear();
+            rest.committed.subMap(range.getStartOffset(), range.getEndOffset()).clear();
+        }
+        return rest;
+    }
+
+    /** Describes a log start that hides a record of the original, unless that is below {@code expirableOffset}. */
+    Optional<String> lateStart(PartitionContents original, long expirableOffset) {
+        return Optional.ofNullable(original.all.ceilingKey(Math.max(original.start, expirableOffset)))
+                .filter(offset -> offset < start)
+                .map(offset -> "starts at " + start + ", and lacks the record at offset " + offset);
     }
 
     /** Whether compaction may have removed from this copy a record that the original still has. */

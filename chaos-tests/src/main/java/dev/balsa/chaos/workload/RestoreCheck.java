@@ -4,6 +4,7 @@ import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
+import dev.balsa.proto.v1.LostRange;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param copy a client of the cluster that restored it
  * @param original a client of the cluster that took it; may be the same
+ * @param lost what a partial restore has reported; exactly these offsets must be missing
  */
-public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy, ScriptedClient original) {
+public record RestoreCheck(
+        BackupLoad load, String backupId, ScriptedClient copy, ScriptedClient original, List<LostRange> lost) {
+    public RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy, ScriptedClient original) {
+        this(load, backupId, copy, original, List.of());
+    }
+
     /** Checks a topic that was restored under this name. */
     public void topic(BackupLoad.Source source, String name, Runnable then) {
         partitions(source, name, new TreeMap<>(), then);
@@ -36,7 +43,7 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
 
     private void partitions(BackupLoad.Source source, String name, Map<String, PartitionContents> read, Runnable then) {
         if (read.size() == source.topic().partitions().size()) {
-            if (source.equals(load.sources().getFirst())) {
+            if (source.equals(load.sources().getFirst()) && lost.isEmpty()) {
                 load.reportComparison(backupId, name, load.ledger.wrongRecords(read, load.beganMs(backupId)));
             }
             then.run();
@@ -48,11 +55,16 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
         read(to, keys != null, null, restored -> {
             copy.rest();
             load.coverage.count(Coverage.Event.RECORDS_RESTORED, restored.all().size());
-            PartitionContents.read(original, from, restored.end(), expected -> {
+            long expirableOffset = source.expirableOffset().getAsLong();
+            PartitionContents.read(original, from, restored.end(), complete -> {
                 original.rest();
+                PartitionContents expected = complete.without(lost.stream()
+                        .filter(range -> !range.getTopic().isEmpty() && range.getPartition() == from.partition())
+                        .toList());
                 List<String> wrong =
                         new ArrayList<>(restored.differencesFrom(expected, source.isCompacted(), load.coverage));
-                if (keys != null) {
+                restored.lateStart(expected, expirableOffset).ifPresent(wrong::add);
+                if (keys != null && lost.isEmpty()) {
                     wrong.addAll(keys.wrongKeys(
                             KeyReader.reads(restored.committed().values()), load.beganMs(backupId), restored.end()));
                 }

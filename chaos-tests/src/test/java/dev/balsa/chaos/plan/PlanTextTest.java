@@ -68,7 +68,10 @@ class PlanTextTest {
             "48 at 30ms for 10ms store-damage(10) one(1)",
             "49 at 30ms for 10ms wipe-while-lagging one(1)",
             "70 at 30ms for 10ms store-hang(10) one(1)",
-            "71 at 30ms for 10ms object-corruption(10) all");
+            "71 at 30ms for 10ms object-corruption(10) all",
+            "72 at 30ms for 10ms object-loss(10) all",
+            "73 at 30ms for 10ms object-hiding(10) all",
+            "74 at 30ms for 10ms store-fork all");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

@@ -48,6 +48,12 @@ public final class ScriptedBroker {
         machine.addOptions(Map.of(name, value));
     }
 
+    /** Sends the broker's calls to this store at once, and sets {@code object.store.url} for its later starts. */
+    public void useStore(ScriptedStore store) {
+        machine.store().use(store.bucket());
+        option("object.store.url", store.url());
+    }
+
     /** Starts the process without waiting for it. */
     public void launch() {
         exitReason = null;

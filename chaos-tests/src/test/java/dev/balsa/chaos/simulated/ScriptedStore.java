@@ -30,6 +30,31 @@ public final class ScriptedStore {
         fail((_, _) -> false);
     }
 
+    /** Returns the URL under which the brokers can read backups from this store. A write there fails the test. */
+    public String url() {
+        return bucket.url();
+    }
+
+    /** Returns another store with the current objects, for {@link ScriptedBroker#useStore} or as a source. */
+    public ScriptedStore copy() {
+        bucket.expectCorruption();
+        return new ScriptedStore(bucket.copy());
+    }
+
+    /** Likewise, without any object. */
+    public ScriptedStore empty() {
+        return new ScriptedStore(bucket.empty());
+    }
+
+    Bucket bucket() {
+        return bucket;
+    }
+
+    /** Lets HEAD succeed and GET fail for an object, until it is written or deleted. */
+    public void rot(String key) {
+        bucket.damage(key, new Bucket.Damage.Unreadable());
+    }
+
     public ObjectStore objects() {
         return bucket.objects();
     }

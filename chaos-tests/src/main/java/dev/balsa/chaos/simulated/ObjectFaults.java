@@ -1,0 +1,88 @@
+package dev.balsa.chaos.simulated;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Parameter;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.simulation.engine.Randomness;
+import dev.balsa.simulation.engine.Trace;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Runs the faults that affect existing objects, one at a time. Each ends when the operator puts the originals back,
+ * which only hidden objects do before the {@link ScrubCheck}.
+ */
+final class ObjectFaults {
+    private static final long INTERVAL_MS = 500;
+
+    private final SimulatedCluster cluster;
+    private final SimulatedWorld world;
+    private final Randomness random;
+
+    /** The first one is running. */
+    private final Deque<Runnable> queue = new ArrayDeque<>();
+
+    ObjectFaults(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.world = cluster.world();
+        this.random = world.random("object-faults");
+    }
+
+    void run(PlannedFault planned, Runnable done) {
+        queue.add(() -> begin(planned, () -> {
+            queue.remove();
+            done.run();
+            if (!queue.isEmpty()) {
+                queue.element().run();
+            }
+        }));
+        if (queue.size() == 1) {
+            queue.element().run();
+        }
+    }
+
+    private void begin(PlannedFault planned, Runnable done) {
+        Bucket bucket = cluster.machines().getFirst().store().bucket();
+        FaultKind kind = planned.fault().kind();
+        Runnable putBack = () -> {
+            world.trace().record(Trace.NO_NODE, "store", 0, "gets its objects back");
+            bucket.putBack();
+            done.run();
+        };
+        Runnable check = () -> new ScrubCheck(cluster, bucket, random).run(putBack);
+        if (kind == FaultKind.STORE_FORK) {
+            new StoreFork(cluster, bucket, random).run(planned.durationMs(), check);
+            return;
+        }
+        Set<String> seen = new HashSet<>();
+        double share = planned.fault().get(Parameter.PERCENT) / 100.0;
+        Runnable strike = () -> bucket.objects().contents("").forEach((key, intact) -> {
+            // Only an operator can replace a marker, and its content has no meaning.
+            if (seen.add(key) && (kind == FaultKind.OBJECT_HIDING || !Bucket.isMarker(key)) && random.chance(share)) {
+                Bucket.Damage damage = kind == FaultKind.OBJECT_CORRUPTION ? corruption(intact) : new Bucket.Damage.Missing();
+                bucket.damage(key, damage);
+                world.coverage().count(Coverage.Event.OBJECTS_DAMAGED);
+                world.trace().record(Trace.NO_NODE, "store", key.hashCode(), damage.getClass().getSimpleName() + " " + key);
+            }
+        });
+        for (long ms = 0; ms < planned.durationMs(); ms += INTERVAL_MS) {
+            world.queue().in(SimulatedRun.us(ms), strike);
+        }
+        world.queue().in(SimulatedRun.us(planned.durationMs()), kind == FaultKind.OBJECT_HIDING ? putBack : check);
+    }
+
+    private Bucket.Damage corruption(byte[] intact) {
+        if (intact.length == 0 || random.chance(0.25)) {
+            return new Bucket.Damage.Unreadable();
+        }
+        int position = random.nextInt(intact.length);
+        byte[] flipped = intact.clone();
+        flipped[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+        return new Bucket.Damage.Corrupt(
+                random.chance(0.3) ? ByteString.copyFrom(intact, 0, position) : ByteString.copyFrom(flipped));
+    }
+}

@@ -1,0 +1,249 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.workload.ScriptedClient;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.ClusterProblem;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.GetBackupStatusRequest;
+import dev.balsa.proto.v1.GetClusterRequest;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.ScrubStoreRequest;
+import dev.balsa.proto.v1.VerifyBackupRequest;
+import dev.balsa.simulation.engine.Randomness;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Judges the cluster's response to damaged objects, once no more are added. A verification must name them, one scrub
+ * must find them all, those with an intact copy must be repaired, and health must report the others.
+ */
+final class ScrubCheck {
+    private static final long PAUSE_MS = 200;
+
+    /** A verification cannot find the objects that one of these lists. */
+    private static final Pattern LISTS = Pattern.compile(".*\\.(manifest|contents|partition)");
+
+    private static final Pattern LAST_OFFSET = Pattern.compile("^(\\S+) has lost the offsets .* --before (\\d+)`");
+
+    private final SimulatedCluster cluster;
+    private final Bucket bucket;
+    private final Randomness random;
+    private final SimulatedClientProcess process;
+    private final ScriptedClient operator;
+    private final Set<String> named = new TreeSet<>();
+
+    /** The ids of the backups and the keys of the segments that the scrub has to cover. */
+    private final Set<String> covered = new HashSet<>();
+
+    /** The damaged segments that the scrub has neither repaired nor reported. */
+    private final Set<String> overlooked = new HashSet<>();
+
+    private String obstacle = "";
+    private boolean isStepDone;
+
+    ScrubCheck(SimulatedCluster cluster, Bucket bucket, Randomness random) {
+        this.cluster = cluster;
+        this.bucket = bucket;
+        this.random = random;
+        this.process = cluster.context().newProcess();
+        this.operator = new ScriptedClient(process, cluster.main());
+    }
+
+    void run(Runnable done) {
+        Runnable stop = () -> {
+            process.stop();
+            done.run();
+        };
+        step(Invariant.VERIFICATION, this::verifyAnyBackup, () -> step(Invariant.SCRUB, this::scrub, () -> step(Invariant.SCRUB, this::awaitRemedies, stop)));
+        process.start(operator, () -> 1);
+    }
+
+    private void step(Invariant invariant, Runnable start, Runnable then) {
+        isStepDone = false;
+        start.run();
+        cluster.waiter().when(invariant, () -> isStepDone, () -> obstacle.isEmpty() ? operator.obstacle() : obstacle, then);
+    }
+
+    private void endStep() {
+        isStepDone = true;
+        operator.rest();
+    }
+
+    private BackupState state() {
+        return SimulatedMachine.newestImage(cluster.machines()).backups();
+    }
+
+    private static String id(BackupManifest manifest) {
+        return manifest.getBackup().getBackupId();
+    }
+
+    private List<String> damagedObjects(String backupId) {
+        return bucket.keysOf(backupId).stream().filter(bucket::isDamaged).sorted().toList();
+    }
+
+    // ---- the verification ----
+
+    private void verifyAnyBackup() {
+        List<String> damaged = state().backups().stream()
+                .map(ScrubCheck::id)
+                .filter(id -> !damagedObjects(id).isEmpty())
+                .toList();
+        if (damaged.isEmpty()) {
+            endStep();
+        } else {
+            named.clear();
+            verify(random.pick(damaged), "");
+        }
+    }
+
+    private void verify(String backupId, String token) {
+        operator.ask(
+                BackupServiceGrpc.getVerifyBackupMethod(),
+                VerifyBackupRequest.newBuilder()
+                        .setBackupId(backupId)
+                        .setPageToken(token)
+                        .build(),
+                response -> {
+                    response.getProblemsList().forEach(problem -> named.add(problem.getKey()));
+                    if (response.getNextPageToken().isEmpty()) {
+                        checkVerification(backupId);
+                        endStep();
+                    } else {
+                        verify(backupId, response.getNextPageToken());
+                    }
+                },
+                // The backup may have been deleted.
+                _ -> operator.pause(PAUSE_MS, this::verifyAnyBackup));
+    }
+
+    private void checkVerification(String backupId) {
+        List<String> damaged = damagedObjects(backupId);
+        cluster.world().coverage().count(Invariant.VERIFICATION, damaged.size());
+        boolean namesAll = damaged.stream()
+                .allMatch(key -> named.contains(key) || named.contains(ObjectKeys.otherCopy(key).orElse(key)));
+        if (!namesAll && named.stream().filter(LISTS.asMatchPredicate()).noneMatch(this::mayHideOthers)) {
+            throw Invariant.VERIFICATION.violation(
+                    "The verification of " + backupId + " names " + named + ", but these are damaged: " + damaged);
+        }
+    }
+
+    /** The scrub may have repaired it meanwhile. */
+    private boolean mayHideOthers(String key) {
+        return !bucket.isDamaged(key) || Bucket.isManifest(key) || bucket.isLost(key);
+    }
+
+    // ---- the scrub ----
+
+    private void scrub() {
+        state().backups().forEach(manifest -> covered.add(id(manifest)));
+        SegmentObject.listedBy(cluster.machines()).forEach(segment -> covered.add(segment.logKey()));
+        operator.ask(
+                BackupServiceGrpc.getScrubStoreMethod(),
+                ScrubStoreRequest.getDefaultInstance(),
+                response -> awaitScrub(response.getNumber()));
+    }
+
+    private void awaitScrub(long number) {
+        operator.ask(BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), _ -> {
+            BackupState state = state();
+            if (state.scrub().getCompleted() >= number) {
+                checkFindings(state);
+                endStep();
+            }
+        });
+    }
+
+    private void checkFindings(BackupState state) {
+        Predicate<String> isReported = key -> state.scrub().hasOverflow()
+                || state.scrub().getDamageList().stream().anyMatch(damage -> damage.getKey().equals(key));
+        covered.stream().filter(bucket::isDamaged).filter(isReported.negate()).forEach(overlooked::add);
+        for (BackupManifest manifest : state.backups()) {
+            if (covered.contains(id(manifest)) && !state.isDamaged(manifest)) {
+                for (String key : damagedObjects(id(manifest))) {
+                    // The scrub can also rebuild a chunk from other objects, and then fail to upload it.
+                    boolean isChunk = ObjectKeys.otherCopy(key).isEmpty() && ObjectKeys.SegmentKey.parse(key).isEmpty();
+                    if (!isReported.test(key) || (bucket.isLost(key) && !isChunk)) {
+                        throw Invariant.SCRUB.violation(
+                                "After a scrub, backup " + id(manifest) + " is intact although " + key + " is damaged");
+                    }
+                }
+            }
+        }
+    }
+
+    // ---- repairs and health ----
+
+    private void awaitRemedies() {
+        operator.ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), health -> {
+            BackupState state = state();
+            obstacle = Stream.concat(
+                            SegmentObject.listedBy(cluster.machines()).stream()
+                                    .filter(segment -> covered.contains(segment.logKey()))
+                                    .map(segment -> obstacle(segment, health)),
+                            state.backups().stream()
+                                    .filter(manifest -> covered.contains(id(manifest)))
+                                    .map(manifest -> obstacle(id(manifest), state.isDamaged(manifest), health)))
+                    .filter(found -> !found.isEmpty())
+                    .findFirst()
+                    .orElse("");
+            if (obstacle.isEmpty() && cluster.machines().stream().noneMatch(machine -> machine.partitions().isEmpty())) {
+                cluster.world().coverage().count(Invariant.SCRUB, covered.size());
+                endStep();
+            } else {
+                operator.pause(PAUSE_MS, this::awaitRemedies);
+            }
+        });
+    }
+
+    private String obstacle(SegmentObject segment, GetClusterResponse health) {
+        if (!bucket.isDamaged(segment.logKey())) {
+            return isRepairable(segment.indexKey()) ? segment.indexKey() + " has not been rebuilt" : "";
+        } else if (overlooked.contains(segment.logKey())) {
+            return "a scrub has overlooked " + segment.logKey();
+        } else if (!segment.isReleased()) {
+            return segment.logKey() + " has not been repaired, although its records are local";
+        }
+        return health.getProblemsList().stream().anyMatch(problem -> reports(problem, segment))
+                ? ""
+                : "health does not report the loss of " + segment.logKey() + ": " + health.getProblemsList();
+    }
+
+    private static boolean reports(ClusterProblem problem, SegmentObject segment) {
+        Matcher loss = LAST_OFFSET.matcher(problem.getMessage());
+        return loss.find()
+                ? loss.group(1).equals(segment.partition().toString())
+                        && Long.parseLong(loss.group(2)) >= segment.nextOffset()
+                : problem.getMessage().startsWith("more tiered records were lost");
+    }
+
+    private String obstacle(String backupId, boolean isDamaged, GetClusterResponse health) {
+        if (isDamaged && health.getWarningsList().stream().noneMatch(one -> one.getKind().equals("BACKUP_DAMAGED"))) {
+            return "health does not report the damage of backup " + backupId;
+        }
+        List<String> damaged = damagedObjects(backupId);
+        if (damaged.stream().filter(LISTS.asMatchPredicate()).anyMatch(bucket::isLost)) {
+            return "";
+        }
+        ObjectKeys keys = SimulatedMachine.objectKeys(cluster.machines());
+        String manifest = keys.manifest(backupId);
+        return Stream.concat(damaged.stream(), Stream.of(manifest, ObjectKeys.otherCopy(manifest).orElseThrow()))
+                .filter(key -> isRepairable(key) || (!isDamaged && bucket.isDamaged(key)))
+                .findFirst()
+                .map(key -> key + " of backup " + backupId + " has not been repaired from its intact copy")
+                .orElse("");
+    }
+
+    private boolean isRepairable(String key) {
+        return bucket.isDamaged(key) && !bucket.isLost(key);
+    }
+}
