@@ -25,7 +25,8 @@ final class ScrubChanges {
 
     /** @param rejected receives the keys that there is no room for */
     static ScrubState.Builder addSuspects(ScrubState.Builder scrub, List<String> keys, List<String> rejected) {
-        Set<String> known = new HashSet<>(keys(scrub));
+        Set<String> known = new HashSet<>(scrub.getSuspectsList());
+ scrub.getDamageList().forEach(damage -> known.add(damage.getKey()));
         for (String key : keys) {
             if (ObjectStore.isKey(key) && known.add(key)) {
                 if (scrub.getSuspectsCount() < MAX_SUSPECTS) {
@@ -41,6 +42,8 @@ final class ScrubChanges {
     /** Returns the objects that a check has to download, whatever their size. */
     static Set<String> keys(ScrubStateOrBuilder scrub) {
         return Stream.concat(scrub.getSuspectsList().stream(), scrub.getDamageList().stream().map(ObjectDamage::getKey))
+                // An index can be rebuilt only from an intact segment.
+                .flatMap(key -> Stream.concat(Stream.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey).stream()))
                 .collect(Collectors.toSet());
     }
 

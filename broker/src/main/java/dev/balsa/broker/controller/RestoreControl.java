@@ -67,8 +67,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                 add.settings().stream().flatMap(new RestoredSettings(image)::add).toList();
             case RestoreRequest.ResetProducers(long next) ->
                 Stream.concat(
-                                deleteTransactions(),
-                                Stream.of(new MetadataRecord.ProducerIdsAllocated(
+                                deleteInternal(TopicName.TRANSACTIONS), Stream.of(new MetadataRecord.ProducerIdsAllocated(
                                         Math.max(next + SKIPPED_PRODUCER_IDS, image.nextProducerId()),
                                         /* count= */ 1,
                                         /* brokerId= */ -1)))
@@ -100,7 +99,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                 && job.getRestoreStepValue() >= RestoreStep.RESTORE_STEP_COORDINATORS_VALUE;
         return Stream.of(
                         forRestored(MetadataRecord.TopicDeleted::new),
-                        hasImported ? deleteTransactions() : Stream.<MetadataRecord>empty(),
+                        TopicName.INTERNAL.stream().sorted().filter(_ -> hasImported).flatMap(this::deleteInternal),
                         new RestoredSettings(image).remove(job).stream())
                 .flatMap(records -> records);
     }
@@ -112,9 +111,12 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                 .map(record);
     }
 
-    /** A remembered WriteTransaction request would be taken for a duplicate, although its records are gone. */
-    private Stream<MetadataRecord> deleteTransactions() {
-        TopicImage topic = image.topic(TopicName.TRANSACTIONS);
+    /**
+     * In a cluster without topics, the coordinators have only state that refers to deleted ones. A remembered
+     * WriteTransaction request would even be taken for a duplicate, although its records are gone.
+     */
+    private Stream<MetadataRecord> deleteInternal(String name) {
+        TopicImage topic = image.topic(name);
         return topic == null ? Stream.empty() : Stream.of(new MetadataRecord.TopicDeleted(topic.id()));
     }
 

@@ -94,7 +94,7 @@ record BackupLayer(
                 machines.replicas,
                 machines::restores,
                 machines.coordinators,
-                machines.transactions, context.storage().logs(), context.clock());
+                machines.transactions, context.storage().logs().directories(), context.clock());
  Restores restores = restorer(context, replication, control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
         return new BackupLayer(

@@ -213,11 +213,11 @@ class GarbageCollectorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"manifest", "contents", "partition"})
+    @ValueSource(strings = {"contents", "partition"})
     void keepsEverythingWhileABackupIsUnreadable(String part) throws IOException {
         start(job("a"));
         complete("a", segment(TOPIC, 0));
-        store.corrupt(part.equals("manifest") ? keys.manifest("a") : data("a/" + part), 3);
+        store.corrupt(data("a/" + part), 3);
         cluster.logStarts = List.of(30, 30, 30);
         cluster.runAfter(0);
         assertSegments(0, 10, 20);

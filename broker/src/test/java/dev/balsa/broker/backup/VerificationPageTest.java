@@ -72,9 +72,21 @@ class VerificationPageTest {
 
     @Test
     void anOutageIsAnErrorAndNoProblemOfTheBackup() {
+        store.setFaults(call -> {
+            if (call.key().equals("small")) {
+                store.setDown(true);
+                return MemoryObjectStore.Outcome.FAIL;
+            }
+            return MemoryObjectStore.Outcome.SUCCEED;
+        });
+        assertThrows(ObjectStoreException.class, this::damagedKeys);
+    }
+
+    @Test
+    void namesAnObjectThatAloneCannotBeRead() throws Exception {
         store.setFaults(call ->
                 call.key().equals("small") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
-        assertThrows(ObjectStoreException.class, this::damagedKeys);
+        assertEquals(List.of("small"), damagedKeys());
     }
 
     private StoredObject write(String key, int sizeBytes) throws IOException {

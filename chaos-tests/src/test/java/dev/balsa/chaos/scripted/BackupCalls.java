@@ -4,15 +4,23 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedCluster;
+import dev.balsa.proto.v1.ScrubStatus;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.ClusterProblem;
+import dev.balsa.proto.v1.DescribeBackupResponse;
 import dev.balsa.proto.v1.GetBackupStatusResponse;
+import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.ListBackupsResponse;
+import dev.balsa.proto.v1.LostRange;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import io.grpc.MethodDescriptor;
+import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** An operator's backups and restores. Calls go to a running broker, and retry during an election. */
 record BackupCalls(ScriptedCluster cluster) {
@@ -74,6 +82,43 @@ record BackupCalls(ScriptedCluster cluster) {
 
     ListBackupsResponse list() {
         return call(BackupServiceGrpc.getListBackupsMethod(), "");
+    }
+
+    DescribeBackupResponse describe(Backup backup) {
+        return call(BackupServiceGrpc.getDescribeBackupMethod(), id(backup.getBackupId()));
+    }
+
+    /** Runs a scrub that downloads every object, and returns its result. */
+    ScrubStatus scrub() {
+        long number = call(BackupServiceGrpc.getScrubStoreMethod(), "").getNumber();
+        return cluster.retry(() -> {
+            ScrubStatus status = status().getScrub();
+            assertEquals(number, status.getCompleted(), status::toString);
+            return status;
+        });
+    }
+
+    /** Returns the messages of the problems and warnings of this kind. */
+    String health(String kind) {
+        GetClusterResponse health = cluster.via(cluster.running().getFirst()).health();
+        return Stream.concat(health.getProblemsList().stream(), health.getWarningsList().stream())
+                .filter(finding -> finding.getKind().equals(kind))
+                .map(ClusterProblem::getMessage)
+                .collect(Collectors.joining("\n"));
+    }
+
+    void awaitHealth(String kind, String part) {
+        cluster.eventually(() -> {
+            String message = health(kind);
+            assertTrue(part.isEmpty() ? message.isEmpty() : message.contains(part), kind + ": " + message);
+        });
+    }
+
+    /** Returns each range as {@code TOPIC START-END}. */
+    static List<String> ranges(List<LostRange> lost) {
+        return lost.stream()
+                .map(range -> range.getTopic() + " " + range.getStartOffset() + "-" + range.getEndOffset())
+                .toList();
     }
 
     void delete(String backupId) {

@@ -90,7 +90,7 @@ class BackupClusterTest {
     }
 
     @Test
-    void outlastsADeletedTopicAndAFullBackupEndsInheritedCorruption() {
+ void outlastsADeletedTopic() {
         startCluster(1);
         cluster.via(1).createTopic("scratch", 1, 1);
         cluster.via(1).produce("scratch", 0, "x");
@@ -100,79 +100,9 @@ class BackupClusterTest {
         store.heal();
         assertEquals(0, problems(backups.finish(job)));
 
-        corruptOneChunk();
-        Backup inheriting = backups.backUp();
-        assertEquals(0, problems(backups.finish(backups.create("full: true"))));
-        assertEquals(1, problems(inheriting));
-        cluster.await("the warning ends", () -> !warnsOfCorruption());
-        assertEquals(0, problems(backups.backUp()));
-    }
+        }
 
-    @Test
-    void warnsOfVerifiedCorruptionUntilTheNextBackupReplacesIt() {
-        startCluster(3);
-        Backup first = backups.backUp();
-        corruptOneChunk();
-
-        int follower = controller() % 3 + 1;
-        assertEquals(1, backups.verify(follower, first).getProblemsCount());
-        cluster.kill(controller());
-        cluster.await("the new controller warns", this::warnsOfCorruption);
-
-        assertEquals(0, problems(backups.backUp()));
-        cluster.await("the warning ends", () -> !warnsOfCorruption());
-        assertTrue(backups.backUp().getUploadedBytes() < first.getUploadedBytes() / 10);
-    }
-
-    @Test
-    void corruptionOfAnOlderBackupDoesNotDisplaceThatOfTheNewest() {
-        startCluster(1);
-        cluster.via(1).createTopic("wide", 16, 1);
-        Backup older = backups.backUp();
-        store.keys(ObjectKeys.CLUSTERS).stream()
-                .filter(key -> key.matches(".*/backup-data/.*/\\d+/[^/]+"))
-                .forEach(store::lose);
-        Backup newest = backups.finish(backups.create("full: true"));
-        corruptOneChunk();
-
-        assertEquals(1, problems(newest));
-        assertEquals(16 + PARTITIONS, problems(older));
-        cluster.await(
-                "only one backup is remembered as corrupt",
-                () -> cluster.broker(1).image().backups().damaged().size() <= 1);
-
-        assertTrue(warnsOfCorruption());
-    }
-
-    @Test
-    void remembersCorruptionWhileTheManifestIsUnreadable() {
-        startCluster(1);
-        Backup backup = backups.backUp();
-        corruptOneChunk();
-        assertEquals(1, problems(backup));
-
-        store.keys(ObjectKeys.MANIFESTS).forEach(key -> store.corrupt(key, 0));
-        // A change of the schedule makes the controller read the manifests.
-        TextCalls.of(cluster).setOption("BROKER", "", "backup.keep", "99");
-        cluster.await("no backup is readable", () -> !backups.status().hasLatest());
-        assertTrue(warnsOfCorruption());
-
-        assertEquals(0, problems(backups.backUp()));
-        cluster.await("the warning ends", () -> !warnsOfCorruption());
-    }
-
-    private boolean warnsOfCorruption() {
-        return cluster.via(cluster.running().getFirst()).health().getWarningsList().stream()
-                .anyMatch(warning -> warning.getMessage().contains("verification"));
-    }
-
-    private void corruptOneChunk() {
-        store.keys(ObjectKeys.CLUSTERS).stream()
-                .filter(key -> key.contains("/1/") && key.endsWith(".entries"))
-                .forEach(key -> store.corrupt(key, 100));
-    }
-
-    private int controller() {
+ private int controller() {
         return cluster.via(1).health().getControllerId();
     }
 

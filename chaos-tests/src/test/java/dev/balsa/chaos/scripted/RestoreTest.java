@@ -23,6 +23,7 @@ import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.FetchedOffset;
+import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicPartition;
@@ -60,8 +61,9 @@ class RestoreTest {
                 "acls {principal: 'User:reader' host: '*' resource_type: ACL_RESOURCE_TYPE_TOPIC resource_name: 'orders'"
                         + " pattern_type: ACL_PATTERN_TYPE_LITERAL operation: ACL_OPERATION_TYPE_READ"
                         + " permission: ACL_PERMISSION_TYPE_ALLOW}");
-        TextTransactions client = client(original);
-        client.write(write(1));
+        calls.setOption("BROKER", "", "log.message.timestamp.after.max.ms", "7200000");
+ TextTransactions client = client(original);
+ client.write(write(1));
         open = client.init("open", "first");
         client.produce(open, "open", FIRST);
         client.commitOffset(open, "pending", FIRST, 9);
@@ -154,6 +156,10 @@ class RestoreTest {
         assertTrue(job.getError().contains(key), job::toString);
         assertEquals(List.of(), topics(single));
         assertNull(image(single).topic(TopicName.TRANSACTIONS));
+        assertEquals(Map.of(), image(single).security().entries());
+        assertEquals(Map.of(), image(single).dynamicConfigs());
+        single.eventually(() -> assertEquals(
+                List.of(), TextCalls.of(single).call(GroupServiceGrpc.getListGroupsMethod(), "").getGroupsList()));
 
         store.put(key, intact);
         ofSingle.complete(ofSingle.restore(backup, ""));
@@ -162,11 +168,10 @@ class RestoreTest {
 
     @Test
     void everyFailedReplicaIsReportedAsFailed() {
-        var failed = new RestoreProgress(new PartitionId("orders", 0), 0, 1, "the disk is full", false);
+        var failed = new RestoreProgress(new PartitionId("orders", 0), 0, 1, "no store", RestoreProgress.Cause.TRANSIENT);
         Replicas replicas = original.broker(1).node().broker().replicas();
         var agent = new RestoreAgent(
-                () -> image(original), replicas, () -> Collections.nCopies(1_000, failed), null, null, () -> 0);
-
+                () -> image(original), replicas, () -> Collections.nCopies(1_000, failed), null, null, List.of(), () -> 0);
         assertEquals(
                 1_000,
                 agent.progress(0).resultNow().getReplicasList().stream()
@@ -220,6 +225,8 @@ class RestoreTest {
         String own = new ObjectKeys(backup.getClusterId()).topics();
         String untiered = "topic: 'tiered' configs {key: 'remote.storage.enable' value: 'false'}";
         assertEquals("INVALID_CONFIG", failureOf(() -> ofOriginal.restore(tiered, untiered)));
+        String discarding = untiered + " configs {key: 'remote.log.delete.on.disable' value: 'true'}";
+        assertEquals("INVALID_CONFIG", failureOf(() -> ofOriginal.restore(tiered, discarding)));
 
         store.fail((_, key) -> key.startsWith(own) && key.endsWith(".idx"));
         ofOriginal.restore(tiered, "topic: 'tiered'");
@@ -277,7 +284,7 @@ class RestoreTest {
     }
 
     private void failImports() {
-        store.fail((operation, key) -> operation.equals("get") && key.endsWith(".rows"));
+        store.fail((operation, key) -> operation.equals("get") && key.contains(".rows"));
     }
 
     private static TextTransactions client(ScriptedCluster cluster) {

@@ -15,7 +15,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import dev.balsa.proto.internal.v1.GroupOffsetRow;
@@ -40,7 +40,7 @@ public record RestoreAgent(
         Replicas replicas,
         Supplier<List<RestoreProgress>> building,
         Coordinators groups,
-        TransactionCoordinators transactions, LogDirectories logs, MonotonicClock clock) {
+        TransactionCoordinators transactions, List<LogDirectory> directories, MonotonicClock clock) {
     private static final int MAX_ERRORS = 100;
 
  /** Keeps the sum from overflowing if the free space is unknown. */
@@ -52,7 +52,7 @@ public record RestoreAgent(
             return Futures.failed(Failures.noLeader("a broker has not received the latest metadata yet"));
         }
         var response = GetRestoreProgressResponse.newBuilder()
-                .setRoomBytes(logs.directories().stream()
+                .setRoomBytes(directories.stream()
                         .mapToLong(directory -> Math.min(directory.space().restorableBytes(), MAX_ROOM_BYTES))
                         .sum());
         int errors = 0;
