@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -15,6 +16,14 @@ import java.util.function.Consumer;
  * @param index the content of the {@code .idx} file
  */
 public record ScannedSegment(RemoteSegment description, ByteBuffer index) {
+    /** What a {@code .log} file consists of: the header, and the entries between two indexes, inclusive. */
+    public record Outline(ByteBuffer header, long firstIndex, long lastIndex) {}
+
+    /** Returns the outline of the segment that has this {@code .idx} file, or empty if that is corrupt. */
+    public static Optional<Outline> outline(byte[] indexFile) {
+        return DetachedSegment.outline(indexFile);
+    }
+
     /**
      * Reads and verifies a whole file. Blocks.
      *

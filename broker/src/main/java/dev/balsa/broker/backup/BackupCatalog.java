@@ -159,7 +159,13 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     <T> CompletableFuture<T> read(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
         return broker.thread()
                 .adopt(broker.objects().read(pool, sourceUrl, (source, _) -> task.run(source)))
-                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)));
+                .exceptionallyCompose(thrown -> {
+                    Failure failure = ObjectStoreFailures.of(thrown);
+                    // The store's remedies are about the cluster's own option.
+                    return Futures.failed(sourceUrl.isEmpty()
+                            ? failure
+                            : Failure.of(failure.reason(), failure.message().replace("object.store.url", "--from")));
+                });
     }
 
     /** @throws ObjectStoreException the given one, if it says nothing about the object */

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ final class BackupRunner implements JobRunner {
     private @Nullable Uploaded uploaded;
     private int permanentFailures;
  private boolean sharesObjects = true;
+ private long mostChecked;
 
     BackupRunner(BackupDependencies broker, RunningJob job) {
         this.broker = broker;
@@ -126,7 +128,13 @@ final class BackupRunner implements JobRunner {
         job.phase("checking objects");
         Set<String> doubtful = ScrubChanges.keys(broker.metadata().image().backups().scrub());
         
-        var check = new StoreCheck(broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> job.progressed()));
+        var checked = new AtomicLong();
+        var check = new StoreCheck(broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> {
+            if (checked.incrementAndGet() > mostChecked) {
+                mostChecked = checked.get();
+                job.progressed();
+            }
+        }));
         return broker.thread()
                 .adopt(broker.objects().requireShared(manifest.getContents()))
                 .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)))

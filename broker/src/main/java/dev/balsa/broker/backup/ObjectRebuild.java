@@ -29,7 +29,7 @@ public record ObjectRebuild(ObjectStore store) {
         StoredObject object = needed.object();
         return switch (needed.role()) {
             case METADATA -> attempt(object, () -> StoredObjects.read(store, object));
-            case SEGMENT -> Optional.empty();
+            case SEGMENT -> throw new IllegalArgumentException("a segment may exceed the heap; use SegmentRebuild");
             case INDEX -> attempt(object, () -> index(object));
             case COMPACTED -> fromOtherBackups(object);
             case ENTRIES -> {

@@ -5,14 +5,21 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.RepairObjectRequest;
 import dev.balsa.proto.internal.v1.StoredObject;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Uploads a damaged object again from any intact copy, or else determines what its loss means. Control thread only. */
 record ObjectRepair(BackupDependencies broker) {
-    /** What has become of a damaged object. */
+    private static final Logger LOG = LoggerFactory.getLogger(ObjectRepair.class);
+
+ /** What has become of a damaged object. */
     enum Outcome {
         REPAIRED,
         /** A restore does without it, but it could not be written. */
@@ -39,7 +46,9 @@ record ObjectRepair(BackupDependencies broker) {
  if (replicas == Replicas.REPAIRED) {
                 return CompletableFuture.completedFuture(Outcome.REPAIRED);
             }
-            return needed.role() == NeededObject.Role.SEGMENT ? onSegmentLost(needed, partition.get(), replicas) : fromStore(needed);
+            return fromStore(needed).thenCompose(outcome -> outcome == Outcome.LOST && needed.role() == NeededObject.Role.SEGMENT
+                    ? onSegmentLost(needed, partition.get(), replicas)
+                    : CompletableFuture.completedFuture(outcome));
         });
     }
 
@@ -56,9 +65,26 @@ record ObjectRepair(BackupDependencies broker) {
     }
 
     private CompletableFuture<Outcome> fromStore(NeededObject needed) {
+        if (needed.role() == NeededObject.Role.SEGMENT) {
+            return broker.store(ObjectStorage.Pool.SCRUB, store -> rebuildSegment(store, needed.object()));
+        }
         return broker.store(ObjectStorage.Pool.SCRUB, store -> new ObjectRebuild(store).content(needed))
                 .thenCompose(content -> content.map(bytes -> upload(needed.object(), bytes))
                         .orElse(CompletableFuture.completedFuture(Outcome.LOST)));
+    }
+
+    /** Reads of the segment fail until it is written, so it counts as lost if the store accepts no writes. Blocks. */
+    private static Outcome rebuildSegment(ObjectStore store, StoredObject segment) throws IOException {
+        Optional<ObjectStore.Content> content = new SegmentRebuild(store).content(segment);
+        try {
+            if (content.isPresent()) {
+                StoredObjects.write(store, segment, content.get());
+            }
+            return content.isPresent() ? Outcome.REPAIRED : Outcome.LOST;
+        } catch (ObjectStoreException e) {
+            LOG.info("Cannot upload the rebuilt object {} yet: {}", segment.getKey(), e.getMessage());
+            return Outcome.LOST;
+        }
     }
 
     /** A replica that fails, or that sees another store, only leaves the object to the next one. */

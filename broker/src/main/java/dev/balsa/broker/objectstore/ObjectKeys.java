@@ -54,7 +54,8 @@ public record ObjectKeys(String clusterId) {
 
     /** Returns the keys of the cluster that owns a manifest or any other object. */
     public static ObjectKeys ofOwner(String key) {
-        return new ObjectKeys(key.split("/", 3)[1]);
+        String[] parts = key.split("/", 3);
+ return new ObjectKeys(parts.length == 3 ? parts[1] : "");
     }
 
     /** Returns {@code <topic id>/<partition>}, or an empty string if the object belongs to no partition. */

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedCluster;
-import dev.balsa.proto.v1.ScrubStatus;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
@@ -15,6 +14,7 @@ import dev.balsa.proto.v1.GetBackupStatusResponse;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.ListBackupsResponse;
 import dev.balsa.proto.v1.LostRange;
+import dev.balsa.proto.v1.ScrubStatus;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import io.grpc.MethodDescriptor;
 import java.util.List;

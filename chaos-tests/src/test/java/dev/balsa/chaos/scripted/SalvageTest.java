@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
-import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionalProducer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
-import dev.balsa.proto.v1.ScrubStatus;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupCondition;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.ScrubStatus;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.time.Duration;
 import java.util.List;
@@ -84,6 +84,38 @@ class ScrubTest {
 
         backups.awaitHealth("OBJECTS_REPAIRED", ".entries");
         assertEquals(chunks, topic.objects(".entries"));
+    }
+
+    @Test
+    void aSegmentIsRebuiltFromTheChunksOfAnEarlierBackup() {
+        start(1, NOTHING_LOCAL);
+        topic = new TieredTopic(cluster, "late").create(Map.of("remote.storage.enable", "false"));
+        topic.fillTo(3);
+        backups.backUp();
+        topic.alter(Map.of("remote.storage.enable", "true", "local.retention.bytes", "0"));
+        topic.awaitLocalStart(2);
+        Backup backup = backups.backUp();
+        topic.objects(".log").forEach(store::lose);
+
+        backups.complete(backups.restore(backup, "topic: 'late' new_name: 'copy'"));
+        new TieredTopic(cluster, "copy").awaitRecords(0, 3);
+        topic.awaitRecords(0, 3);
+    }
+
+    @Test
+    void aSegmentThatNoReplicaHasIsReplacedByTheLeadersOwn() {
+        start(1, Map.of());
+        String lost = topic.objects(".log").get(1);
+        store.lose(lost);
+        topic.replica(1).replaceRemoteSegment(2);
+
+        cluster.eventually(() -> assertEquals(4, topic.objects(".log").size()));
+        topic.alter(NOTHING_LOCAL);
+        topic.awaitLocalStart(3);
+        topic.awaitRecords(0, 4);
+        cluster.advance(Duration.ofMinutes(5));
+        cluster.eventually(() -> assertEquals(6, topic.objects("").size()));
+        assertFalse(topic.objects(".log").contains(lost));
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -99,5 +100,16 @@ public final class DetachedSegment {
         file.put(header);
         entries.forEach(entry -> file.put(entry.frame()));
         return file.array();
+    }
+
+    /** As {@link ScannedSegment#outline}. */
+    public static Optional<ScannedSegment.Outline> outline(byte[] indexFile) {
+        try {
+            SegmentSummary summary = IndexFile.decode(ByteBuffer.wrap(indexFile)).summary();
+            return Optional.of(new ScannedSegment.Outline(
+                    summary.header().encode(), summary.header().baseIndex(), summary.lastIndex()));
+        } catch (CorruptMetadataException unusable) {
+            return Optional.empty();
+        }
     }
 }

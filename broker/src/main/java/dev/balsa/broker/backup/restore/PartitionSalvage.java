@@ -21,7 +21,6 @@ import dev.balsa.broker.partition.producerstate.TransactionReplay;
 import dev.balsa.broker.partition.producerstate.TransactionState;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.RemoteSegment;
-import dev.balsa.log.SegmentExtent;
 import dev.balsa.proto.internal.v1.BackupChunk;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.StoredObject;
@@ -161,19 +160,27 @@ final class PartitionSalvage {
         remote.forEach(segment -> segments.add(new SourceSegment(segment, backup.getObjects(2 * segments.size()))));
         return tasks.forEach(IntStream.range(0, remote.size()).boxed().toList(), RestoreTasks.PARALLELISM, i -> {
             NeededObject needed = objects.get(2 * i);
-            SegmentExtent extent = remote.get(i).extent();
+            
             // Neighbors can overlap, and a read takes the first segment that has its offset.
             long startOffset = Math.max(needed.startOffset(), i == 0 ? 0 : remote.get(i - 1).extent().nextOffset());
             return damage(needed).thenCompose(damage -> damage.isEmpty()
                     ? CompletableFuture.completedFuture(null)
-                    : Futures.attempt(() -> {
-                                salvage.lose(needed.lost(damage.get()).toBuilder().setStartOffset(startOffset).build());
-                                isChanged = true;
-                                return tasks.onStore(store ->
-                                        SourceSegment.gap(store, name(), startOffset, extent.nextOffset(), extent.lastAppendTimeMs()));
-                            })
-                            .thenApply(gap -> segments.set(i, gap)));
+                    : replaceSegment(remote.get(i), needed, needed.lost(damage.get()).toBuilder().setStartOffset(startOffset).build())
+                            .thenApply(replacement -> segments.set(i, replacement)));
         });
+    }
+
+    private CompletableFuture<SourceSegment> replaceSegment(RemoteSegment segment, NeededObject needed, LostRange range) {
+        isChanged = true;
+        return tasks.onStore(store -> store.rebuildSegment(name() + "/" + range.getStartOffset(), needed.object()))
+                .thenCompose(rebuilt -> Futures.attempt(() -> {
+                    if (rebuilt.isPresent()) {
+                        return CompletableFuture.completedFuture(new SourceSegment(segment, rebuilt.get()));
+                    }
+                    salvage.lose(range);
+                    return tasks.onStore(store -> SourceSegment.gap(
+                            store, name(), range.getStartOffset(), range.getEndOffset(), segment.extent().lastAppendTimeMs()));
+                }));
     }
 
     private CompletableFuture<?> checkChunk(PartitionBackup backup, NeededObject chunk) {

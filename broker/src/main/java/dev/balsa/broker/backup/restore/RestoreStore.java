@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Parser;
 import dev.balsa.broker.backup.NeededObject;
 import dev.balsa.broker.backup.ObjectRebuild;
+import dev.balsa.broker.backup.SegmentRebuild;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
@@ -41,6 +42,16 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
                             ObjectStoreException.Kind.UNAVAILABLE, "the object store damaged the upload of " + key, e)
                     : e;
         }
+    }
+
+    /** Stages a damaged segment if chunks have all its entries. */
+    Optional<StoredObject> rebuildSegment(String name, StoredObject segment) throws IOException {
+        Optional<ObjectStore.Content> content = new SegmentRebuild(source).content(segment);
+        StoredObject staged = segment.toBuilder().setKey(staging + name + ".log").build();
+        if (writes && content.isPresent()) {
+            StoredObjects.write(own, staged, content.get());
+        }
+        return content.map(_ -> staged);
     }
 
     /** Returns what is wrong with an object of the backup, unless another attempt or its second copy is intact. */

@@ -149,7 +149,8 @@ final class PartitionUpload {
                 return new Outcome(() -> waits++, /* pauses= */ true);
             }
             EntryHeader first = capture.pin().headerAtOffset(capture.segmentsOffset());
-            firstIndex = first.index();
+            // With the entries before the first record, the chunks can stand in for the first segment too.
+            firstIndex = first.baseOffset() == 0 ? capture.log().snapshotMetadata().id().index() + 1 : first.index();
             firstOffset = first.baseOffset();
             endIndex = capture.last().index() + 1;
         }
