@@ -82,9 +82,11 @@ class S3BackupTest {
                 BalsaAdmin admin = new BalsaAdmin(cluster.clientOptions())) {
             String bootstrap = cluster.bootstrap();
             String restore = "backup restore " + original.backupId() + " --yes";
-            without(
-                    key -> key.contains(original.backupId()) && key.contains("manifest"),
-                    _ -> assertFails(run(bootstrap, restore), ExitCode.NOT_FOUND, original.backupId()));
+            Predicate<String> isManifest = key -> key.contains(original.backupId()) && key.contains("manifest");
+            without(isManifest, _ -> {
+                run(bootstrap, "backup describe " + original.backupId()).expectSuccess();
+                without(isManifest, _ -> assertFails(run(bootstrap, restore), ExitCode.NOT_FOUND, original.backupId()));
+            });
             without(key -> key.endsWith(".log"), key -> {
                 assertFails(run(bootstrap, "backup verify " + original.backupId()), ExitCode.FAILED, key);
                 assertFails(run(bootstrap, restore), ExitCode.FAILED, key);
