@@ -157,7 +157,7 @@ public final class ErrorMapper {
             case UNSUPPORTED_VERSION ->
                 "again after upgrading every broker and raising the level with balsa cluster features";
             case OBJECT_STORE_NOT_CONFIGURED ->
-                "the same object.store.url on every node, with an existing bucket and valid credentials";
+                "balsa cluster health; every node needs the same object.store.url, with valid credentials";
             case OBJECT_STORE_UNAVAILABLE -> "again once the brokers can reach the object store";
             case OBJECT_CORRUPT ->
                 "put the object back from a copy of the store, or use a backup that passes balsa backup verify;"

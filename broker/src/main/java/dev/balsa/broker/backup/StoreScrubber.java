@@ -236,8 +236,9 @@ public final class StoreScrubber {
                 .thenCompose(_ -> change(scrub -> {
                     boolean ends = isRequested && check.unlisted().isEmpty();
                     long repairAgeMs = broker.clusterClock().now().estimateMs() - scrub.getRepairedAtMs();
-                    if (Math.abs(repairAgeMs) >= REPAIR_WARNING_MS
-                            || (ends && scrub.getRepairedAtMs() < scrub.getRequestedAtMs())) {
+                    boolean isAcknowledged =
+                            ends && check.findings().isEmpty() && scrub.getRepairedAtMs() < scrub.getRequestedAtMs();
+                    if (Math.abs(repairAgeMs) >= REPAIR_WARNING_MS || isAcknowledged) {
                         scrub.clearRepaired().clearRepairedProblem().clearRepairedAtMs();
                     }
                     return ScrubChanges.conclude(

@@ -100,7 +100,7 @@ final class RestoreRunner implements JobRunner {
             if (salvage.hasLost() && !request.getPartial()) {
                 result.setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
                         .setError(withRemedy(Failure.of(
-                                        ErrorReason.OBJECT_CORRUPT, "the backup lacks " + LostRanges.describe(result.getLost(0))))
+                                        ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(result.getLost(0))))
                                 .message());
             } else if (request.getDryRun()) {
                 result.setState(salvage.hasLost() ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE);

@@ -87,7 +87,7 @@ final class Salvage {
     /** @throws FailureException unless the restore may go on without the range */
     void lose(LostRange range) throws FailureException {
         if (!readsAll()) {
-            throw Failure.of(ErrorReason.OBJECT_CORRUPT, "the backup lacks " + LostRanges.describe(range)).toException();
+            throw Failure.of(ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(range)).toException();
         }
         record(range);
     }
