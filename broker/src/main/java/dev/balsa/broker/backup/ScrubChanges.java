@@ -63,7 +63,7 @@ final class ScrubChanges {
                 .forEach(damage -> found.putIfAbsent(damage.getKey(), damage));
         List<ObjectDamage> sorted = found.values().stream()
                 .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
-                        .thenComparing(ObjectDamage::getLastSequence)
+                        .thenComparingLong(ObjectDamage::getLastSequence)
                         .reversed()
                         .thenComparing(ObjectDamage::getKey))
                 .toList();

@@ -19,7 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -47,7 +47,7 @@ public record RestoredSettings(MetadataImage image) {
 
     Stream<MetadataRecord> add(MetadataRecord setting) {
         if (setting instanceof MetadataRecord.ConfigsChanged options) {
-            SortedMap<String, String> merged = missing(options);
+            NavigableMap<String, String> merged = missing(options);
             merged.putAll(image.configs(options.scope()));
             return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
         }
@@ -57,8 +57,8 @@ public record RestoredSettings(MetadataImage image) {
     }
 
     /** With the original's schedule, a drill would add backups of old records to the store as the newest ones. */
-    private SortedMap<String, String> missing(MetadataRecord.ConfigsChanged options) {
-        SortedMap<String, String> missing = new TreeMap<>(options.configs());
+    private NavigableMap<String, String> missing(MetadataRecord.ConfigsChanged options) {
+        NavigableMap<String, String> missing = new TreeMap<>(options.configs());
         DynamicOptions.OF_BACKUPS.forEach(missing::remove);
         image.configs(options.scope()).keySet().forEach(missing::remove);
         return missing;
@@ -76,7 +76,7 @@ public record RestoredSettings(MetadataImage image) {
         Set<Long> added = Set.copyOf(job.getAddedSettingsList());
         List<MetadataRecord> records = new ArrayList<>(securityRemovals(added));
         image.dynamicConfigs().forEach((scope, options) -> {
-            SortedMap<String, String> kept = new TreeMap<>(options.configs());
+            NavigableMap<String, String> kept = new TreeMap<>(options.configs());
             if (kept.entrySet().removeIf(option -> added.contains(hash(scope, option.getKey(), option.getValue())))) {
                 records.add(new MetadataRecord.ConfigsChanged(scope, kept));
             }

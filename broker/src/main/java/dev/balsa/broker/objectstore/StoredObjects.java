@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -262,7 +262,7 @@ public final class StoredObjects {
      * @param folder a cluster id and a slash, or empty for all clusters
      */
     public static List<String> manifestKeys(ObjectStore store, String folder) throws IOException {
-        SortedSet<String> keys = new TreeSet<>();
+        NavigableSet<String> keys = new TreeSet<>();
         list(store, ObjectKeys.MANIFESTS + folder).forEach(object -> keys.add(object.key()));
         list(store, ObjectKeys.MANIFEST_COPIES + folder)
                 .forEach(object -> ObjectKeys.otherCopy(object.key()).ifPresent(keys::add));
