@@ -8,16 +8,18 @@ declare -A test_packages=(
   [simulator-tests]='chaos/simulated chaos/scripted'
   [simulator-mutants]='chaos/mutant simulation log/mutant'
   [durability-tests]='system/durability system/group system/backup'
+  [disaster-tests]='system/disaster'
   [operations-tests]='system/operations'
   [harness-tests]='system/harness chaos/disk chaos/lab chaos/net'
 )
 
-parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests operations-tests harness-tests other-tests
-  unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance security http storage-format monitoring browser
+parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
+  other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance security http storage-format monitoring browser
   kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
+    disaster-tests) part_disaster-tests ;;
     *-tests | simulator-mutants) run_tagged_tests "$1" ;;
     cluster-seeds-* | test-kit-* | chaos-mutants-*) "part_${1%-*}" "${1##*-}" ;;
     *) "part_$1" ;;
@@ -37,7 +39,13 @@ run_tagged_tests() {
   # The simulator does not depend on spare CPU, so it may use two JVMs.
   local forks=1
   if [[ $1 == simulator-* ]]; then forks=2; fi
-  run_tests -Pfull -Dgroups=full -Dtest="${patterns%,}" -Dbalsa.test.forks=$forks -Dseed="$seed"
+  run_tests -Pfull -Dgroups=full -Dtest="${patterns%,}" -Dbalsa.test.forks=$forks -Dseed="$seed" "${@:2}"
+}
+
+part_disaster-tests() {
+  require_debian jq:jq
+  require_conda weed:seaweedfs=4.18
+  run_tagged_tests disaster-tests -Dbalsa.s3.server=seaweedfs
 }
 
 # The tests of `mvn verify` again, for the sake of those that take a seed.

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.DirectoryObjectStore;
 import dev.balsa.log.io.NioFileIo;
@@ -27,10 +28,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -123,6 +126,30 @@ class ObjectStoreContractTest {
     @MethodSource("stores")
     void listsSeveralPages(ObjectStore store) throws IOException {
         assertLists(store, ObjectStore.PAGE_OBJECTS + 20);
+    }
+
+    /** The collector deletes objects while it lists them, and a store's own prefix need not be the bucket's first. */
+    @ParameterizedTest
+    @MethodSource("stores")
+    void listingContinuesAfterADeletedKeyAndAnotherFolder(ObjectStore store) throws IOException {
+        store.put("backups/other", new byte[1]);
+        List<String> keys = IntStream.range(0, ObjectStore.PAGE_OBJECTS + 20)
+                .mapToObj(i -> "clusters/" + i % 12 + "/" + i + ".log")
+                .toList();
+        for (String key : keys) {
+            store.put(key, new byte[3]);
+        }
+        Set<String> listed = new HashSet<>();
+        int count = 0;
+        for (var pages = new ListingPages("clusters/"); pages.hasNext(); count++) {
+            List<ObjectStore.Listed> page = pages.next(store);
+            page.forEach(object -> listed.add(object.key()));
+            if (count < 2 && pages.hasNext()) {
+                store.delete(page.getLast().key());
+            }
+        }
+        assertTrue(count > 1);
+        assertEquals(Set.copyOf(keys), listed);
     }
 
     private static void assertLists(ObjectStore store, int count) throws IOException {
