@@ -92,7 +92,13 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
         }
         if (of(from).equals(own)) {
             StoredObjects.requirePresent(own, from);
-            own.copy(from.getKey(), to.getKey());
+            try {
+                own.copy(from.getKey(), to.getKey());
+            } catch (ObjectStoreException e) {
+                // MinIO 2025-01-20 responds with 503 to every attempt to copy an object whose data has rotted.
+                StoredObjects.verify(own, from);
+                throw e;
+            }
         } else {
             own.put(to.getKey(), to.getSizeBytes(), () -> StoredObjects.open(source, from));
         }
