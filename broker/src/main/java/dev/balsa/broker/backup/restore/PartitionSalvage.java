@@ -53,6 +53,7 @@ final class PartitionSalvage {
     private final Map<Integer, StoredObject> replaced = new HashMap<>();
     private final Set<BackupChunk> lostOfPrefix = new HashSet<>();
     private boolean isChanged;
+    private Optional<String> descriptionDamage = Optional.empty();
 
     PartitionSalvage(Salvage salvage, RestoreTasks tasks, RestoreBackupRequest request, RestorePlan.Partition partition) {
         this.salvage = salvage;
@@ -104,6 +105,7 @@ final class PartitionSalvage {
 
     /** The chunks are of no use without the transactions and the structure that the description had. */
     private CompletableFuture<Result> withoutDescription(NeededObject description, String damage, List<NeededObject> listed) {
+        descriptionDamage = Optional.of(damage);
         long startOffset = listed.isEmpty() ? endOffset() : description.startOffset();
         var empty = new CapturedState(List.of(), List.of(), CompactionState.NONE, RemoteSegments.NONE, SavedQueues.NONE);
         isChanged = true;
@@ -233,7 +235,7 @@ final class PartitionSalvage {
                 .setPartition(partition.id().partition())
                 .setStartOffset(startOffset)
                 .setEndOffset(endOffset)
-                .setCause(cause)
+                .setCause(startOffset < endOffset() ? descriptionDamage.orElse(cause) : cause)
                 .build();
         if (request.getPartial() || startOffset < endOffset()) {
             salvage.record(gap);

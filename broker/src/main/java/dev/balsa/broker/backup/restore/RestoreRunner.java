@@ -54,7 +54,8 @@ final class RestoreRunner implements JobRunner {
                 ? Failure.of(
                         failure.reason(),
                         failure.message()
-                                + "; the backup is damaged or has been deleted. Add --partial to restore what survives, or choose another backup")
+                                + "; the backup is damaged or has been deleted. Choose another backup or,"
+                                + " unless its .contents or .metadata object is lost, add --partial to restore what survives")
                 : failure;
     }
 
