@@ -4,6 +4,7 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ScriptedClient;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -33,7 +34,7 @@ final class ScrubCheck {
     /** A verification cannot find the objects that one of these lists. */
     private static final Pattern LISTS = Pattern.compile(".*\\.(manifest|contents|partition)");
 
-    private static final Pattern LAST_OFFSET = Pattern.compile("^(\\S+) has lost the offsets .* --before (\\d+)`");
+    private static final Pattern LAST_OFFSET = Pattern.compile("has lost the offsets .* delete-records (\\S+) --partition (\\d+) --before (\\d+)`");
 
     private final SimulatedCluster cluster;
     private final Bucket bucket;
@@ -221,8 +222,8 @@ final class ScrubCheck {
     private static boolean reports(ClusterProblem problem, SegmentObject segment) {
         Matcher loss = LAST_OFFSET.matcher(problem.getMessage());
         return loss.find()
-                ? loss.group(1).equals(segment.partition().toString())
-                        && Long.parseLong(loss.group(2)) >= segment.nextOffset()
+                ? new TopicPartition(loss.group(1), Integer.parseInt(loss.group(2))).equals(segment.partition())
+                        && Long.parseLong(loss.group(3)) >= segment.nextOffset()
                 : problem.getMessage().startsWith("more tiered records were lost");
     }
 

@@ -38,6 +38,9 @@ public final class SessionReader extends RawClient {
     /** A new session would hide a stalled one, so most sessions last longer than the checker's limit. */
     private static final long MAX_EVICTION_INTERVAL_MS = 30_000;
 
+    /** A read of a damaged object responds with nothing while it downloads, and then with another error. */
+    private static final long STORE_RETRY_MS = 1_000;
+
     private static final class Session {
         private final int broker;
         private int id;
@@ -58,6 +61,10 @@ public final class SessionReader extends RawClient {
     private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
     private final Map<TopicPartition, Integer> sources = new LinkedHashMap<>();
     private final Map<TopicPartition, Long> highWatermarks = new HashMap<>();
+
+    /** The history has no errors of single partitions, so it omits the empty responses between them too. */
+    private final Map<TopicPartition, Long> failingUntilMs = new HashMap<>();
+
     private long evictionMs;
     private int turn;
 
@@ -183,6 +190,10 @@ public final class SessionReader extends RawClient {
                     .orElse(FetchedPartition.getDefaultInstance());
             FetchedData data = fetched.getData();
             if (fetched.hasError()) {
+                FailedCall failure = FailedCall.of(fetched.getError());
+                if (failure.is(ErrorReason.OBJECT_CORRUPT) || failure.is(ErrorReason.OBJECT_STORE_UNAVAILABLE)) {
+                    failingUntilMs.put(partition, process.nowMs() + STORE_RETRY_MS);
+                }
                 int leaderId = fetched.getError().getLeader().getLeaderId();
                 boolean followsHint = leaderId > 0 && random.chance(readsFollowers && rack.isEmpty() ? 0.2 : 0.9);
                 moveTo(partition, followsHint ? leaderId - 1 : session.broker + 1);
@@ -192,7 +203,8 @@ public final class SessionReader extends RawClient {
                 RawRead read = RawRead.of(data, offset);
                 Response.Batch batch = read.batch(partition);
                 positions.put(partition, read.nextOffset());
-                if (batch.offsets().length > 0 || (!isLimited && read.nextOffset() == offset)) {
+                boolean isFailing = process.nowMs() < failingUntilMs.getOrDefault(partition, Long.MIN_VALUE);
+                if (batch.offsets().length > 0 || (!isLimited && !isFailing && read.nextOffset() == offset)) {
                     if (fetched.hasData() && readsFollowers) {
                         long highest = highWatermarks.merge(partition, batch.highWatermark(), Math::max);
                         context.coverage().allows(Allowance.FOLLOWER_HIGH_WATERMARK, batch.highWatermark() < highest);
