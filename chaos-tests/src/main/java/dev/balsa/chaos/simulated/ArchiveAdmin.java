@@ -76,7 +76,7 @@ final class ArchiveAdmin extends ScriptedClient {
                 switchOff(Map.of("remote.log.copy.disable", "true", "local.retention.ms", "-2"));
             } else if (choice == 3 && random.chance(0.5)) {
                 discard(this::endDiscard);
-            } else if (choice == 4 && backups != null) {
+            } else if (choice >= 7 && backups != null) {
                 // Some records then are both local and remote.
                 alter(Map.of("local.retention.ms", "-2"), () -> pause(random.between(1_000, 3_000), () -> discard(() -> backUp(backups))));
             } else {
@@ -138,17 +138,22 @@ final class ArchiveAdmin extends ScriptedClient {
     }
 
     private void endDiscard() {
-        pause(random.between(1, 3_000), () -> {
-            boolean hasDiscarded = cluster.machines().stream().allMatch(machine -> !machine.partitions().isEmpty())
-                    && SegmentObject.listedBy(cluster.machines()).stream()
-                            .noneMatch(segment -> segment.partition().topic().equals(oracle.topic()));
-            if (hasDiscarded) {
-                oracle.setDiscardPending(false);
-            } else {
-                oracle.onDiscardInterrupted();
-            }
-            switchOn(this::next);
-        });
+        watchDiscard(process.nowMs() + random.between(1, 3_000));
+    }
+
+    private void watchDiscard(long untilMs) {
+        boolean hasDiscarded = cluster.machines().stream().allMatch(machine -> !machine.partitions().isEmpty())
+                && SegmentObject.listedBy(cluster.machines()).stream()
+                        .noneMatch(segment -> segment.partition().topic().equals(oracle.topic()));
+        oracle.setDiscardPending(!hasDiscarded);
+        if (process.nowMs() < untilMs) {
+            pause(100, () -> watchDiscard(untilMs));
+            return;
+        }
+        if (!hasDiscarded) {
+            oracle.onDiscardInterrupted();
+        }
+        switchOn(this::next);
     }
 
     private void switchOff(Map<String, String> off) {

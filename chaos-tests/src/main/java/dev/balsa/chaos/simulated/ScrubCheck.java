@@ -12,13 +12,15 @@ import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.GetBackupStatusRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -41,7 +43,7 @@ final class ScrubCheck {
     private final Randomness random;
     private final SimulatedClientProcess process;
     private final ScriptedClient operator;
-    private final Set<String> named = new TreeSet<>();
+    private final Map<String, ObjectProblem> named = new TreeMap<>();
 
     /** The ids of the backups and the keys of the segments that the scrub has to cover. */
     private final Set<String> covered = new HashSet<>();
@@ -115,7 +117,7 @@ final class ScrubCheck {
                         .setPageToken(token)
                         .build(),
                 response -> {
-                    response.getProblemsList().forEach(problem -> named.add(problem.getKey()));
+                    response.getProblemsList().forEach(problem -> named.put(problem.getKey(), problem));
                     if (response.getNextPageToken().isEmpty()) {
                         checkVerification(backupId);
                         endStep();
@@ -131,16 +133,13 @@ final class ScrubCheck {
         List<String> damaged = damagedObjects(backupId);
         cluster.world().coverage().count(Invariant.VERIFICATION, damaged.size());
         boolean namesAll = damaged.stream()
-                .allMatch(key -> named.contains(key) || named.contains(ObjectKeys.otherCopy(key).orElse(key)));
-        if (!namesAll && named.stream().filter(LISTS.asMatchPredicate()).noneMatch(this::mayHideOthers)) {
+                .allMatch(key -> named.containsKey(key) || named.containsKey(ObjectKeys.otherCopy(key).orElse(key)));
+        boolean isCutShort = named.values().stream()
+                .anyMatch(problem -> !problem.getRecoverable() && LISTS.matcher(problem.getKey()).matches());
+        if (!namesAll && !isCutShort) {
             throw Invariant.VERIFICATION.violation(
-                    "The verification of " + backupId + " names " + named + ", but these are damaged: " + damaged);
+                    "The verification of " + backupId + " names " + named.keySet() + ", but these are damaged: " + damaged);
         }
-    }
-
-    /** The scrub may have repaired it meanwhile. */
-    private boolean mayHideOthers(String key) {
-        return !bucket.isDamaged(key) || Bucket.isManifest(key) || bucket.isLost(key);
     }
 
     // ---- the scrub ----
