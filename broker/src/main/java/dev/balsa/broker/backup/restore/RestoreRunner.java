@@ -9,11 +9,13 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.controller.RestoredSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.partition.backup.PartitionBackups;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import dev.balsa.proto.internal.v1.RestoreStep;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.RestoreBackupRequest;
@@ -171,7 +173,21 @@ final class RestoreRunner implements JobRunner {
                         ? CompletableFuture.completedFuture(null)
                         : submit(new RestoreRequest.ClaimObjects(partition.topic().id()))
                                 .thenCompose(_ -> copy(copies, ".log"))
-                                .thenCompose(_ -> copy(copies, ".idx")));
+                                .thenCompose(_ -> copy(copies, ".idx"))
+                                .thenCompose(_ -> requireShared(copies)));
+    }
+
+    /** No replica has these records, so a node that sees another store could not read them. */
+    private CompletableFuture<Void> requireShared(List<PartitionBackups.Copy> copies) {
+        StoredObject last = copies.stream()
+                .map(PartitionBackups.Copy::to)
+                .filter(object -> object.getKey().endsWith(".log"))
+                .toList()
+                .getLast();
+        return tasks.run(() -> dependencies
+                .objects()
+                .requireShared(last)
+                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown))));
     }
 
     /** The segments go first, since an index may have to be rebuilt from its segment. */
