@@ -102,7 +102,8 @@ final class BucketAudit extends ScriptedClient {
 
     private static boolean deletesLocally(Map<String, String> configs) {
         return "true".equals(configs.get("remote.storage.enable"))
-                && !"true".equals(configs.get("remote.log.copy.disable"));
+                && !"true".equals(configs.get("remote.log.copy.disable"))
+                && !"-2".equals(configs.get("local.retention.ms"));
     }
 
     private List<String> closedSegments(String partition) {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.simulation.engine.Randomness;
@@ -110,11 +111,12 @@ final class StoreFork {
     }
 
     private void check(Bucket old) {
+        BackupState state = SimulatedMachine.newestImage(cluster.machines()).backups();
         Stream.concat(
                         SegmentObject.listedBy(cluster.machines()).stream()
-                                .filter(SegmentObject::isReleased)
+                                .filter(segment -> segment.isReleased() && !state.isRestoring(segment.partition().topic()))
                                 .map(SegmentObject::logKey),
-                        SimulatedMachine.newestImage(cluster.machines()).backups().backups().stream()
+                        state.backups().stream()
                                 .map(manifest -> manifest.getContents().getKey()))
                 .filter(key -> !copied.contains(key) && !bucket.wasDeleted(key) && !old.wasDeleted(key))
                 .filter(key -> bucket.shows(key) != old.shows(key) && allowed.add(key))
