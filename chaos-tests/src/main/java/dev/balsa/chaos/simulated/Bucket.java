@@ -293,7 +293,7 @@ final class Bucket {
         coverage.count(Coverage.Event.OBJECTS_DELETED);
     }
 
-    private byte @Nullable [] original(String key) {
+    byte @Nullable [] original(String key) {
         return objects.contents(key).get(key);
     }
 }

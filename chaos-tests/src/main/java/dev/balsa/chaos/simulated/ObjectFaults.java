@@ -10,6 +10,8 @@ import dev.balsa.simulation.engine.Trace;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -60,19 +62,39 @@ final class ObjectFaults {
         }
         Set<String> seen = new HashSet<>();
         double share = planned.fault().get(Parameter.PERCENT) / 100.0;
-        Runnable strike = () -> bucket.objects().contents("").forEach((key, intact) -> {
-            // Only an operator can replace a marker, and its content has no meaning.
-            if (seen.add(key) && (kind == FaultKind.OBJECT_HIDING || !Bucket.isMarker(key)) && random.chance(share)) {
-                Bucket.Damage damage = kind == FaultKind.OBJECT_CORRUPTION ? corruption(intact) : new Bucket.Damage.Missing();
-                bucket.damage(key, damage);
-                world.coverage().count(Coverage.Event.OBJECTS_DAMAGED);
-                world.trace().record(Trace.NO_NODE, "store", key.hashCode(), damage.getClass().getSimpleName() + " " + key);
-            }
-        });
+        Runnable strike = () -> bucket.objects().contents("").keySet().stream()
+                // Only an operator can replace a marker, and its content has no meaning.
+                .filter(key -> seen.add(key) && (kind == FaultKind.OBJECT_HIDING || !Bucket.isMarker(key)))
+                .filter(_ -> random.chance(share))
+                .forEach(key -> damage(bucket, key, kind));
         for (long ms = 0; ms < planned.durationMs(); ms += INTERVAL_MS) {
             world.queue().in(SimulatedRun.us(ms), strike);
         }
-        world.queue().in(SimulatedRun.us(planned.durationMs()), kind == FaultKind.OBJECT_HIDING ? putBack : check);
+        world.queue().in(SimulatedRun.us(planned.durationMs()), kind == FaultKind.OBJECT_HIDING ? putBack : () -> {
+            damageAnyBackup(bucket, kind);
+            check.run();
+        });
+    }
+
+    /** Leaves the verification something to find, even if the scrub has repaired everything else. */
+    private void damageAnyBackup(Bucket bucket, FaultKind kind) {
+        List<String> keys = SimulatedMachine.newestImage(cluster.machines()).backups().backups().stream()
+                .flatMap(manifest -> bucket.keysOf(manifest.getBackup().getBackupId()).stream())
+                .filter(bucket::shows)
+                .sorted()
+                .toList();
+        if (!keys.isEmpty()) {
+            damage(bucket, random.pick(keys), kind);
+        }
+    }
+
+    private void damage(Bucket bucket, String key, FaultKind kind) {
+        Bucket.Damage damage = kind == FaultKind.OBJECT_CORRUPTION
+                ? corruption(Objects.requireNonNull(bucket.original(key)))
+                : new Bucket.Damage.Missing();
+        bucket.damage(key, damage);
+        world.coverage().count(Coverage.Event.OBJECTS_DAMAGED);
+        world.trace().record(Trace.NO_NODE, "store", key.hashCode(), damage.getClass().getSimpleName() + " " + key);
     }
 
     private Bucket.Damage corruption(byte[] intact) {
