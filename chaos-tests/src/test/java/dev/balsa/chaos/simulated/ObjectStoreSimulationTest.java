@@ -2,7 +2,6 @@ package dev.balsa.chaos.simulated;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Coverage.Event;
@@ -22,17 +21,12 @@ class ObjectStoreSimulationTest {
             SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS, Feature.STORE_FAULTS, Feature.CLUSTER_RESTORE);
 
     @Test
-    void verificationMarksObjectsThatTheStoreDamages() {
-        var damage = new PlannedFault(1, 4_000, 11_000, Fault.of(FaultKind.STORE_DAMAGE, 30), new Target.All());
-        SimulatedOptions options = SimulatedOptions.only(Feature.BACKUPS).withBrokers(3);
-        for (long seed = 1; seed <= 10; seed++) {
-            SimulatedResult result = SimulatedRun.run(seed, options.withPlan(new Plan(seed, 15_000, List.of(damage))));
-            assertTrue(result.passed(), result::toString);
-            if (result.coverage().get(Event.OBJECTS_MARKED_DAMAGED) > 0) {
-                return;
-            }
-        }
-        fail("no run marked an object as damaged");
+    void scrubReportsObjectsThatTheStoreLoses() {
+        var loss = new PlannedFault(1, 8_000, 3_000, Fault.of(FaultKind.OBJECT_LOSS, 100), new Target.All());
+        SimulatedOptions options = SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS).withBrokers(3);
+        SimulatedResult result = SimulatedRun.run(1, options.withPlan(new Plan(1, 15_000, List.of(loss))));
+        assertTrue(result.passed(), result::toString);
+        assertTrue(result.coverage().get(Event.OBJECTS_MARKED_DAMAGED) > 0, result::toString);
     }
 
     @Test
