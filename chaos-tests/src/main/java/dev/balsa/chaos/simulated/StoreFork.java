@@ -31,10 +31,12 @@ final class StoreFork {
     private final Randomness random;
     private final Map<Route, Long> brokenMs = new HashMap<>();
 
-    /** The objects that predate the fork, or that a node has had while all nodes on the other store were down. */
+    /** The keys that predate the fork. */
     private final Set<String> copied = new HashSet<>();
 
+    /** The keys that a node's store has had while all nodes on the other store were down. */
     private final Set<String> unwitnessed = new HashSet<>();
+
     private final Set<String> allowed = new HashSet<>();
     private @Nullable Bucket former;
     private boolean isOver;
@@ -106,8 +108,8 @@ final class StoreFork {
     private boolean hasWitness(SimulatedMachine machine) {
         return cluster.machines().stream()
                 .filter(other -> !other.store().bucket().equals(machine.store().bucket()))
-                .map(other -> brokenMs.get(new Route(machine.id(), other.id())))
-                .anyMatch(ms -> ms == null || world.nowMs() - ms > RECONNECT_MS);
+                .mapToLong(other -> brokenMs.getOrDefault(new Route(machine.id(), other.id()), 0L))
+                .anyMatch(ms -> world.nowMs() - ms > RECONNECT_MS);
     }
 
     private void check(Bucket old) {
