@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Waits until the bucket holds just the listed segments and the backups, and the disks hold no closed tiered segment. */
+/** Waits until the bucket holds just the listed segments and backups, and no disk holds a closed tiered segment. */
 final class BucketAudit extends ScriptedClient {
 
     private final Bucket bucket;

@@ -58,7 +58,7 @@ final class FaultyStore implements ObjectStore {
         bucket = other;
     }
 
-    /** Returns a view of the bucket with this URL that has none of the machine's faults, and that it must not change. */
+    /** Returns a view of the bucket with this URL, without the machine's faults. A change there fails the run. */
     FaultyStore source(String url) throws ObjectStoreException {
         Bucket other = bucket.at(url)
                 .orElseThrow(() -> new ObjectStoreException(
