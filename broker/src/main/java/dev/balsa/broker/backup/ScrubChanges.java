@@ -6,6 +6,8 @@ import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.ObjectDamage;
 import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -61,7 +63,7 @@ final class ScrubChanges {
         before.getDamageList().stream()
                 .filter(damage -> wasSkipped.test(damage.getKey()))
                 .forEach(damage -> found.putIfAbsent(damage.getKey(), damage));
-        List<ObjectDamage> sorted = found.values().stream()
+        List<ObjectDamage> sorted = (found.size() > MAX_DAMAGE ? joinMissing(found.values()) : found.values()).stream()
                 .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
                         .thenComparingLong(ObjectDamage::getLastSequence)
                         .reversed()
@@ -87,6 +89,42 @@ final class ScrubChanges {
                 .clearSuspects()
                 .addAllSuspects(suspects);
         return check.addRepairs(overflow.getProblem().isEmpty() ? scrub.clearOverflow() : scrub.setOverflow(overflow));
+    }
+
+    /**
+     * Joins the missing objects of adjacent offsets under the first one's key. That has the whole partition checked,
+     * which finds the others again without a download.
+     */
+    private static List<ObjectDamage> joinMissing(Collection<ObjectDamage> findings) {
+        List<ObjectDamage> byOffset = findings.stream()
+                .sorted(Comparator.<ObjectDamage, String>comparing(damage -> ObjectKeys.partitionOf(damage.getKey()))
+                        .thenComparing(ObjectDamage::getOnlyCopy)
+                        .thenComparingLong(ObjectDamage::getStartOffset))
+                .toList();
+        List<ObjectDamage> joined = new ArrayList<>();
+        for (ObjectDamage next : byOffset) {
+            if (!joined.isEmpty() && continues(joined.getLast(), next)) {
+                ObjectDamage run = joined.removeLast();
+                ObjectDamage.Builder longer = run.toBuilder();
+                merge(longer, next);
+                joined.add(longer.setProblem(run.getProblem())
+                        .setEndOffset(Math.max(run.getEndOffset(), next.getEndOffset()))
+                        .build());
+            } else {
+                joined.add(next);
+            }
+        }
+        return joined;
+    }
+
+    private static boolean continues(ObjectDamage run, ObjectDamage next) {
+        return !run.getTopic().isEmpty()
+                && ObjectKeys.partitionOf(run.getKey()).equals(ObjectKeys.partitionOf(next.getKey()))
+                && !run.getNeedsReading()
+                && !next.getNeedsReading()
+                && run.getOnlyCopy() == next.getOnlyCopy()
+                && (run.getOnlyCopy() || (run.getLastSequence() > 0) == (next.getLastSequence() > 0))
+                && next.getStartOffset() <= run.getEndOffset();
     }
 
     /** Marks a backup as damaged until the next check has found the objects that it lacks. */

@@ -252,7 +252,10 @@ final class StoreCheck implements StoreWalk.Visitor {
  surviving.add(needed.key());
         } else if (needed.role() == NeededObject.Role.INDEX) {
             // Only a damaged segment has no index, and that is the finding.
-            broker.objects().suspect(ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey());
+            String logKey = ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey();
+            if (!findings.containsKey(logKey) && findings.size() < MAX_FINDINGS) {
+                broker.objects().suspect(logKey);
+            }
             return;
         } else if (ObjectKeys.otherCopy(needed.key()).filter(needed.key()::startsWith).isPresent()) {
             // Both copies are lost, and the first one is the finding.

@@ -16,6 +16,7 @@ import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
 import dev.balsa.proto.v1.ScrubStatus;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,6 +49,7 @@ public final class StoreScrubber {
 
     private static final int RECHECK_PAUSE_FACTOR = 20;
     private static final int FAILURES_BEFORE_REPORT = 5;
+    private static final int MAX_CHECKED_SUSPECTS = 10_000;
     private static final long REPAIR_WARNING_MS = Duration.ofDays(1).toMillis();
 
     /** One kind of pass, with its retries and its progress. */
@@ -86,6 +88,10 @@ public final class StoreScrubber {
 
     private final BackupDependencies broker;
     private final Suspects suspects;
+
+    /** Reads keep reporting a damaged object that the findings have no room for, so a repeat waits for a recheck. */
+    private final Set<String> checkedSuspects = new HashSet<>();
+
     private volatile Activity checks;
     private volatile Activity reads;
     private int term;
@@ -211,10 +217,13 @@ public final class StoreScrubber {
     private void checkIfDue(BackupState state) {
         ScrubState scrub = state.scrub();
         boolean isRequested = scrub.getRequested() > scrub.getCompleted() && !scrub.getReadRequested();
-        boolean isRecheckDue = (scrub.getDamageCount() > 0 || scrub.hasOverflow())
-                && (hasPassed(recheckDueNanos) || !state.backups().equals(checkedBackups));
+        boolean hasFindings = scrub.getDamageCount() > 0 || scrub.hasOverflow();
+        if (!hasFindings || checkedSuspects.size() > MAX_CHECKED_SUSPECTS) {
+            checkedSuspects.clear();
+        }
+        boolean isRecheckDue = hasFindings && (hasPassed(recheckDueNanos) || !state.backups().equals(checkedBackups));
         boolean isComplete = isRequested || hasPassed(checkDueNanos) || (isRecheckDue && scrub.hasOverflow());
-        if (isComplete || isRecheckDue || scrub.getSuspectsCount() > 0) {
+        if (isComplete || isRecheckDue || !checkedSuspects.containsAll(scrub.getSuspectsList())) {
             checkedBackups = state.backups();
             checks.start(() -> check(scrub, isComplete, isRequested));
         }
@@ -249,6 +258,7 @@ public final class StoreScrubber {
                     if (!check.unlisted().isEmpty()) {
                         return Futures.failed(check.unlisted().values().iterator().next());
                     }
+                    checkedSuspects.addAll(before.getSuspectsList());
                     long tookMs = broker.millisSince(startNanos);
                     recheckDueNanos = after(Math.max(MIN_RECHECK_INTERVAL_MS, RECHECK_PAUSE_FACTOR * tookMs));
                     if (isComplete) {

@@ -164,6 +164,43 @@ class ScrubTest {
     }
 
     @Test
+    void healthNamesMoreLostSegmentsThanItsListHoldsIfTheyAreAdjacent() {
+        loseWideTopic(/* partitions= */ 22, /* segments= */ 3);
+
+        backups.awaitHealth("OBJECT_CORRUPT", "--partition 9 --before 3`");
+        assertFalse(backups.health("OBJECT_CORRUPT").contains("more tiered records"));
+    }
+
+    @Test
+    void damageBeyondTheListDoesNotKeepTheScrubBusy() {
+        loseWideTopic(/* partitions= */ 66, /* segments= */ 1);
+        backups.awaitHealth("OBJECT_CORRUPT", "more tiered records");
+
+        long version = cluster.broker(1).image().version();
+        for (int round = 0; round < 20; round++) {
+            List.of(8, 9).forEach(partition -> assertTrue(cluster.via(1).fetch("wide", partition, 0).hasError()));
+            cluster.advance(Duration.ofMillis(500));
+        }
+
+        long commits = cluster.broker(1).image().version() - version;
+        assertTrue(commits <= 10, commits + " commits");
+    }
+
+    private void loseWideTopic(int partitions, int segments) {
+        cluster = new ScriptedCluster(1, 1).withObjectStore().startAll();
+        store = cluster.store();
+        backups = new BackupCalls(cluster);
+        cluster.via(1).createTopic("wide", partitions, 1, Map.of("remote.storage.enable", "true", "segment.ms", "1", "local.retention.bytes", "0"));
+        for (int offset = 1; offset <= segments; offset++) {
+            IntStream.range(0, partitions).forEach(partition -> cluster.via(1).produce("wide", partition, "x"));
+            List<String> files = List.of("%020d.log".formatted(offset));
+            IntStream.range(0, partitions).forEach(partition ->
+                    cluster.eventually(() -> assertEquals(files, cluster.broker(1).segments("wide-" + partition))));
+        }
+        store.keys("").stream().filter(key -> key.contains("/topics/")).forEach(store::lose);
+    }
+
+    @Test
     void theScheduleKeepsTheLastRestorableBackup() {
         start(1, NOTHING_LOCAL);
         TextCalls.of(cluster).setOption("BROKER", "", "backup.keep", "1");
