@@ -162,6 +162,49 @@ class SalvageTest {
     }
 
     @Test
+    void aTransactionThatIsOpenInABackupWithoutChunksGetsItsOutcome() {
+        var client = new TextTransactions(TextCalls.of(original));
+        topic.alter(Map.of("segment.ms", "1"));
+        TransactionalProducer producer = client.init("id", "a");
+        client.produce(producer, "x", EVENTS);
+        topic.awaitUploaded(1);
+        Backup backup = ofOriginal.backUp();
+        client.commit(producer);
+        var _ = client.readCommitted(EVENTS);
+        topic.fillTo(2);
+        topic.awaitUploaded(2);
+        loseTheCluster();
+
+        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "past_backup: true").getState());
+        assertEquals(List.of(0L, 1L), offsets("events", "isolation_level: ISOLATION_LEVEL_READ_COMMITTED"));
+    }
+
+    @Test
+    void aTransactionWhoseMarkerIsInALostSegmentIsAborted() {
+        var client = new TextTransactions(TextCalls.of(original));
+        topic.fillTo(1);
+        TransactionalProducer producer = client.init("id", "a");
+        client.produce(producer, "aborted", EVENTS);
+        Backup backup = ofOriginal.backUp();
+        // The first segment ends with this marker, so the backup has all its records.
+        producer = client.init("id", "b");
+        var _ = client.readCommitted(EVENTS);
+        topic.fillTo(3);
+        client.produce(producer, "committed", EVENTS);
+        client.commit(producer);
+        topic.fillTo(5);
+        topic.awaitLocalStart(4);
+        String first = topic.objects(".log").getFirst();
+        loseTheCluster();
+        store.lose(first);
+
+        BackupJob job = restore(backup, "past_backup: true");
+
+        assertEquals(List.of(0L, 2L, 3L), offsets("events", "isolation_level: ISOLATION_LEVEL_READ_COMMITTED"));
+        assertTrue(job.getWarningsList().toString().contains("may have had their markers"), job::toString);
+    }
+
+    @Test
     void aRestoreLeavesTheDiskToOtherTopics() {
         original.via(1).createTopic("big", 1, 1);
         new TieredTopic(original, "big").fillTo(4);

@@ -245,6 +245,11 @@ final class PartitionSalvage {
         return false;
     }
 
+    void warnOfUnknownOutcomes(long offset) {
+        salvage.warn("the transactions that were open at offset " + offset + " of " + partition.id()
+                + " are aborted, because the store lacks the entries that may have had their markers");
+    }
+
     private CompletableFuture<Optional<String>> damage(NeededObject needed) {
         return tasks.onStore(store -> store.damage(needed.object(), salvage.readsAll()))
                 .thenApply(damage -> {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,8 +26,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * backup's chunks, and then gaps, fill in where no segment is intact. Control thread only, and for one use.
  */
 final class TieredContinuation {
-    /** The terms are those of its batches from the wanted offset on. */
-    private record Scanned(SourceSegment source, int firstTerm, int lastTerm, List<TransactionReplay.Event> events) {}
+    /** The terms are those of its batches from the wanted offset on, and the indexes those of all its entries. */
+    private record Scanned(
+            SourceSegment source,
+            int firstTerm,
+            int lastTerm,
+            long firstIndex,
+            long lastIndex,
+            List<TransactionReplay.Event> events) {}
 
     /** @param damage why a segment with the offset is unusable, or empty */
     private record Choice(Optional<Scanned> best, String damage, long damagedEndOffset) {}
@@ -41,6 +48,9 @@ final class TieredContinuation {
 
     /** The backup knows all transactions before this offset. */
     private final long replayOffset;
+
+    /** The first entry whose effect on the transactions is not known yet; 0 after a backup without entries. */
+    private long replayIndex;
 
     private long offset;
     private int term;
@@ -67,6 +77,7 @@ final class TieredContinuation {
         this.chunks = chunks;
         this.replay = replay;
         this.replayOffset = backup.getEndOffset();
+        this.replayIndex = backup.getChunksCount() == 0 ? 0 : backup.getChunksList().getLast().getEnd();
         this.offset = segments.isEmpty() ? backup.getStartOffset() : segments.getLast().nextOffset();
         this.appendTimeMs = backup.getAppendTimeMs();
     }
@@ -107,6 +118,12 @@ final class TieredContinuation {
         return tasks.onStore(store -> choose(store, candidates, from, minTerm)).thenCompose(choice -> {
             if (choice.best.isPresent()) {
                 Scanned next = choice.best.get();
+                // Markers have no offsets, so only the indexes show that some may be missing.
+                if (replayIndex > 0 && next.firstIndex > replayIndex && replay.hasOpen()) {
+                    replay.abortOpen(from);
+                    salvage.warnOfUnknownOutcomes(from);
+                }
+                replayIndex = Math.max(replayIndex, next.lastIndex + 1);
                 next.events.forEach(replay::apply);
                 term = next.lastTerm;
                 return CompletableFuture.completedFuture(add(next.source));
@@ -147,8 +164,10 @@ final class TieredContinuation {
     private Optional<Scanned> scan(RestoreStore store, StoredObject object, long from) throws IOException {
         List<TransactionReplay.Event> events = new ArrayList<>();
         var terms = new IntSummaryStatistics();
+        var indexes = new LongSummaryStatistics();
         var isForked = new AtomicBoolean();
         RemoteSegment segment = StoredObjects.scan(store.source(), object, entry -> {
+                    indexes.accept(entry.index());
                     long baseOffset = EntryFrame.baseOffset(entry);
                     if (entry.kind() == EntryKind.DATA && EntryFrame.nextOffset(entry) > from) {
                         terms.accept(entry.term());
@@ -163,7 +182,7 @@ final class TieredContinuation {
                 .description();
         return isForked.get()
                 ? Optional.empty()
-                : Optional.of(new Scanned(new SourceSegment(segment, object), terms.getMin(), terms.getMax(), events));
+                : Optional.of(new Scanned(new SourceSegment(segment, object), terms.getMin(), terms.getMax(), indexes.getMin(), indexes.getMax(), events));
     }
 
     private CompletableFuture<Boolean> addChunk(NeededObject chunk, long from) {

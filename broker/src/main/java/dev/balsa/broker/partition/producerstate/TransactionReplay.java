@@ -69,6 +69,10 @@ public final class TransactionReplay {
         }
     }
 
+    public boolean hasOpen() {
+        return producers.values().stream().anyMatch(state -> state.open() != null);
+    }
+
     /** Aborts the open transactions, at an offset after which their markers may be missing. */
     public void abortOpen(long endOffset) {
         producers.values().forEach(state -> abort(state, endOffset));
