@@ -205,6 +205,24 @@ class SalvageTest {
     }
 
     @Test
+    void aDryRunAndItsRestoreAgreeOnACorruptChunkThatCanBeRebuilt() {
+        topic.fillTo(1);
+        Backup backup = ofOriginal.backUp();
+        topic.fillTo(3);
+        topic.awaitLocalStart(2);
+        List<String> chunks = topic.objects(".entries");
+        loseTheCluster();
+        store.corrupt(chunks.getFirst(), 1_000);
+
+        assertTrue(restore(backup, "dry_run: true").getError().contains("no record is lost"));
+        assertEquals(BackupJobState.BACKUP_JOB_STATE_FAILED, restore(backup, "").getState());
+        BackupJob job = restore(backup, "partial: true");
+
+        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, job.getState(), job::toString);
+        assertEquals(List.of(0L), offsets("events", ""));
+    }
+
+    @Test
     void aRestoreLeavesTheDiskToOtherTopics() {
         original.via(1).createTopic("big", 1, 1);
         new TieredTopic(original, "big").fillTo(4);

@@ -252,9 +252,18 @@ final class PartitionSalvage {
 
     private CompletableFuture<Optional<String>> damage(NeededObject needed) {
         return tasks.onStore(store -> store.damage(needed.object(), salvage.readsAll()))
-                .thenApply(damage -> {
+                .thenCompose(damage -> {
                     salvage.onChecked(needed.object().getSizeBytes());
-                    return damage;
+                    if (damage.isEmpty() || !request.getDryRun() || request.getPartial()) {
+                        return CompletableFuture.completedFuture(damage);
+                    }
+                    return tasks.onStore(store -> store.damage(needed.object(), /* reads= */ false))
+                            .thenApply(absence -> {
+                                if (absence.isEmpty()) {
+                                    salvage.onCorrupt(damage.get());
+                                }
+                                return damage;
+                            });
                 });
     }
 

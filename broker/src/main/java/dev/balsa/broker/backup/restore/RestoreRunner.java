@@ -105,6 +105,11 @@ final class RestoreRunner implements JobRunner {
                         .setError(withRemedy(Failure.of(
                                         ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(result.getLost(0))))
                                 .message());
+            } else if (salvage.corruption().isPresent()) {
+                result.setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
+                        .setError(salvage.corruption().get()
+                                + "; no record is lost, but only a restore with --partial looks for corrupt objects"
+                                + " first, and rebuilds them");
             } else if (request.getDryRun()) {
                 result.setState(salvage.hasLost() ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE);
             } else {

@@ -46,6 +46,7 @@ final class Salvage {
     private final Map<PartitionId, PartitionSalvage.Result> results = new HashMap<>();
     private final Set<StoredObject> lostRows = new HashSet<>();
     private long checkedBytes;
+    private Optional<String> corruption = Optional.empty();
 
     Salvage(RestoreDependencies dependencies, RestoreTasks tasks, StoredBackupJob job, RestorePlan plan, Progress progress) {
         this.dependencies = dependencies;
@@ -82,6 +83,15 @@ final class Salvage {
 
     boolean hasLost() {
         return !lost.isEmpty();
+    }
+
+    /** Damage that a dry run has found only by its download, so that the restore itself would not rebuild the object. */
+    Optional<String> corruption() {
+        return corruption;
+    }
+
+    void onCorrupt(String problem) {
+        corruption = Optional.of(problem);
     }
 
     /** @throws FailureException unless the restore may go on without the range */
