@@ -12,6 +12,7 @@ import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionalProducer;
 import java.time.Duration;
@@ -177,6 +178,30 @@ class SalvageTest {
 
         assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "past_backup: true").getState());
         assertEquals(List.of(0L, 1L), offsets("events", "isolation_level: ISOLATION_LEVEL_READ_COMMITTED"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void aChunkStandsInForAnyLostSegmentPastTheBackup(int lost) {
+        store.fail((operation, key) -> operation.equals("put") && key.endsWith(".log"));
+        topic.fillTo(4);
+        Backup backup = ofOriginal.backUp();
+        store.heal();
+        topic.fillTo(7);
+        topic.awaitLocalStart(6);
+        List<String> segments = topic.objects(".log");
+        loseTheCluster();
+        store.lose(segments.get(lost));
+
+        BackupJob job = restore(backup, "past_backup: true");
+
+        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, job.getState(), job::toString);
+        assertEquals(List.of(0L, 1L, 2L, 3L, 4L, 5L), offsets("events", ""));
+        new TieredTopic(cluster, "events").awaitRecords(0, 6);
+        Backup again = backups.backUp();
+        assertEquals(List.of(), backups.scrub().getDamageList());
+        backups.complete(backups.restore(again, "topic: 'events' new_name: 'copy' past_backup: true"));
+        new TieredTopic(cluster, "copy").awaitRecords(0, 6);
     }
 
     @Test
