@@ -67,7 +67,7 @@ record BackupLayer(
                 storeAgent,
                 control.peerChannels,
                 Duration.ofMillis(context.settings().config().get(BrokerKeys.OBJECT_STORE_TIMEOUT_MS)),
-                control::isDead,
+                control::isConfirmedDead,
                 () -> control.leaders.leader(RaftGroupId.METADATA).leaderId());
         var dependencies = new BackupDependencies(
                 machines.controller,

@@ -279,4 +279,9 @@ final class ControlPlane {
     boolean isDead(int brokerId) {
         return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
     }
+
+    /** Unlike {@link #isDead}, this is false while a node that has just started knows nothing about its peers. */
+    boolean isConfirmedDead(int brokerId) {
+        return session.knowsLiveness() && isDead(brokerId);
+    }
 }

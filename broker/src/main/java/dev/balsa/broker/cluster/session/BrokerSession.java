@@ -81,6 +81,11 @@ public final class BrokerSession {
         return otherId == brokerId || alive.contains(otherId);
     }
 
+    /** Whether a heartbeat has ever succeeded. Until then, {@link #isAlive} is false for all other brokers. */
+    public boolean knowsLiveness() {
+        return !alive.isEmpty();
+    }
+
     /** Whether the last heartbeat succeeded, so that {@link #isAlive} is current. */
     public synchronized boolean reachesController() {
         return registered && !unreachable;
