@@ -40,6 +40,20 @@ class StoreMoveTest {
     }
 
     @Test
+    void aRestoreOfTieredRecordsWaitsWhileANodeIsOnACopy() {
+        topic.fillTo(3);
+        topic.awaitLocalStart(2);
+        Backup backup = backups.backUp();
+        move(3, cluster.store().copy());
+
+        BackupJob job = backups.restore(backup, "topic: 'events' new_name: 'again'");
+        backups.await(job, current -> current.getError().contains("see different object stores"));
+
+        move(3, cluster.store());
+        backups.complete(job);
+    }
+
+    @Test
     void aFrozenStoreIsMovedWithRollingRestarts() {
         topic.fillTo(3);
         topic.awaitLocalStart(2);
