@@ -92,7 +92,7 @@ public final class DirectoryObjectStore implements ObjectStore {
 
     @Override
     public OptionalLong head(String key) throws IOException {
-        try (FileHandle file = files.open(path(key))) {
+        try (FileHandle file = files.openForReading(path(key))) {
             return OptionalLong.of(file.size());
         } catch (NoSuchFileException e) {
             requireRoot();
@@ -241,7 +241,7 @@ public final class DirectoryObjectStore implements ObjectStore {
 
     private FileHandle open(String key) throws IOException {
         try {
-            return files.open(path(key));
+            return files.openForReading(path(key));
         } catch (NoSuchFileException e) {
             throw ObjectStoreException.notFound(key);
         }

@@ -21,6 +21,11 @@ public interface FileIo {
     /** Opens an existing file for reading and writing. */
     FileHandle open(Path path) throws IOException;
 
+    /** Opens an existing file that is only read, and that may be read-only. */
+    default FileHandle openForReading(Path path) throws IOException {
+        return open(path);
+    }
+
     /**
      * Opens an existing file for direct I/O writes where supported, keeping rarely read data out of the page cache.
      * Positions, lengths and buffer addresses must be multiples of {@link #BLOCK_BYTES}.

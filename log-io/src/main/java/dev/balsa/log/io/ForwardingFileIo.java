@@ -31,6 +31,11 @@ public abstract class ForwardingFileIo implements FileIo {
     }
 
     @Override
+    public FileHandle openForReading(Path path) throws IOException {
+        return wrap(path, disk.openForReading(path));
+    }
+
+    @Override
     public boolean isDirectory(Path path) {
         return disk.isDirectory(path);
     }

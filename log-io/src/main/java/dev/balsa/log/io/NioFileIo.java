@@ -62,6 +62,11 @@ public final class NioFileIo implements FileIo {
     }
 
     @Override
+    public FileHandle openForReading(Path path) throws IOException {
+        return openChannel(path, StandardOpenOption.READ);
+    }
+
+    @Override
     public FileHandle openDirect(Path path) throws IOException {
         try {
             if (directIo != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {

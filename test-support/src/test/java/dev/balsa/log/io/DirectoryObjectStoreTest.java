@@ -58,6 +58,27 @@ class DirectoryObjectStoreTest {
     }
 
     @Test
+    void readsFromAReadOnlyFileSystem() throws IOException {
+        CrashFs disk = disk(0);
+        store(disk, ROOT, 0).put("a/b", new byte[] {7});
+        FileIo readOnly = new ForwardingFileIo(disk) {
+            @Override
+            protected FileHandle wrap(Path path, FileHandle file) {
+                return file;
+            }
+
+            @Override
+            public FileHandle open(Path path) throws IOException {
+                throw new IOException("Read-only file system");
+            }
+        };
+        ObjectStore store = store(readOnly, ROOT, 0);
+
+        assertEquals(List.of(new ObjectStore.Listed("a/b", 1)), store.list("a/", "").objects());
+        assertArrayEquals(new byte[] {7}, store.get("a/b", 0, 10));
+    }
+
+    @Test
     void continuesAListingAfterItsObjectsAreDeleted() throws IOException {
         CrashFs disk = disk(0);
         ObjectStore store = store(disk, ROOT, 0);
