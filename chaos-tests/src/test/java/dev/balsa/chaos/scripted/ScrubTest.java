@@ -164,6 +164,13 @@ class ScrubTest {
     }
 
     @Test
+    void healthJoinsAdjacentLostOffsets() {
+        loseWideTopic(/* partitions= */ 1, /* segments= */ 4);
+
+        backups.awaitHealth("OBJECT_CORRUPT", "has lost the offsets 0 to 3:");
+    }
+
+    @Test
     void healthNamesMoreLostSegmentsThanItsListHoldsIfTheyAreAdjacent() {
         loseWideTopic(/* partitions= */ 22, /* segments= */ 3);
 

@@ -4,6 +4,7 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.proto.internal.v1.ObjectDamage;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,11 +37,23 @@ public record ScrubFindings(BackupState state) {
         long endOffset = lost.stream().mapToLong(ObjectDamage::getEndOffset).max().orElseThrow();
         List<String> backups = backups(lost);
         return partition(first) + " has lost the offsets "
-                + abbreviate(lost.stream().map(ScrubFindings::offsets).toList())
+                + abbreviate(joinAdjacent(lost).stream().map(ScrubFindings::offsets).toList())
                 + (backups.isEmpty() ? "" : ", and so have the backups " + abbreviate(backups)) + ": "
                 + first.getProblem()
                 + "; put the objects back from a copy or the former location of the store, or else give up all records before them with `balsa topic delete-records "
                 + first.getTopic() + " --partition " + first.getPartition() + " --before " + endOffset + "`";
+    }
+
+    private static List<ObjectDamage> joinAdjacent(List<ObjectDamage> lost) {
+        List<ObjectDamage> joined = new ArrayList<>();
+        lost.stream().sorted(Comparator.comparingLong(ObjectDamage::getStartOffset)).forEach(next -> {
+            if (joined.isEmpty() || joined.getLast().getEndOffset() < next.getStartOffset()) {
+                joined.add(next);
+            } else if (joined.getLast().getEndOffset() < next.getEndOffset()) {
+                joined.add(joined.removeLast().toBuilder().setEndOffset(next.getEndOffset()).build());
+            }
+        });
+        return joined;
     }
 
     /** Describes the backups that cannot be restored in full. */
