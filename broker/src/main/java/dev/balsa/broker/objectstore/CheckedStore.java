@@ -59,6 +59,11 @@ record CheckedStore(ObjectStore store, Check check, Check beforeWrite) implement
     }
 
     @Override
+    public long spareBytes() throws IOException {
+        return store.spareBytes();
+    }
+
+    @Override
     public void delete(String key) throws IOException {
         beforeWrite.run();
         store.delete(key);

@@ -102,6 +102,11 @@ final class TimedStore implements ObjectStore {
     }
 
     @Override
+    public long spareBytes() throws IOException {
+        return call(0, store::spareBytes);
+    }
+
+    @Override
     public void delete(String key) throws IOException {
         call(0, () -> {
             store.delete(key);

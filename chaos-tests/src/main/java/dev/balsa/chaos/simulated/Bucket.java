@@ -64,6 +64,7 @@ final class Bucket {
     private final Set<String> hiddenBackups = new HashSet<>();
 
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
+    private long spareBytes = Long.MAX_VALUE;
     private boolean expectsCorruption;
 
     /** Keeps aside what is written here. */
@@ -95,6 +96,15 @@ final class Bucket {
 
     Coverage coverage() {
         return coverage;
+    }
+
+    long spareBytes() {
+        return spareBytes;
+    }
+
+    /** Sets what the store reports, which limits no upload. */
+    void reportSpare(long bytes) {
+        spareBytes = bytes;
     }
 
     /** Selects, by operation and key, the calls that fail for every machine. */

@@ -181,6 +181,11 @@ final class FaultyStore implements ObjectStore {
     }
 
     @Override
+    public long spareBytes() {
+        return bucket.spareBytes();
+    }
+
+    @Override
     public void delete(String key) throws IOException {
         change("delete", key, target -> target.delete(key));
     }

@@ -248,6 +248,20 @@ class SalvageTest {
     }
 
     @Test
+    void aRestoreIsRejectedIfTheStoreHasNoRoomForItsSegments() {
+        topic.fillTo(4);
+        topic.awaitLocalStart(3);
+        Backup backup = ofOriginal.backUp();
+        String request = "topic: 'events' new_name: 'copy'";
+        store.reportSpare(2 * TieredTopic.RECORD_BYTES);
+
+        assertEquals("INVALID_REQUEST", failureOf(() -> ofOriginal.restore(backup, request)));
+
+        store.reportSpare(4 * TieredTopic.RECORD_BYTES);
+        ofOriginal.complete(ofOriginal.restore(backup, request));
+    }
+
+    @Test
     void aRestoreLeavesTheDiskToOtherTopics() {
         original.via(1).createTopic("big", 1, 1);
         new TieredTopic(original, "big").fillTo(4);

@@ -22,6 +22,10 @@ public final class ScriptedStore {
         bucket.fail(calls);
     }
 
+    public void reportSpare(long bytes) {
+        bucket.reportSpare(bytes);
+    }
+
     public void failAll() {
         fail((_, _) -> true);
     }

@@ -34,6 +34,11 @@ public final class DirectoryObjectStore implements ObjectStore {
 
     private static final int MAX_RENAME_ATTEMPTS = 10;
 
+    /** More than the reserve of a broker, which rejects records below that. */
+    private static final long MIN_SPARED_BYTES = 128 << 20;
+
+    private static final long MAX_SPARED_BYTES = 10L << 30;
+
     private interface Source {
         int read(ByteBuffer target, long position) throws IOException;
     }
@@ -153,6 +158,17 @@ public final class DirectoryObjectStore implements ObjectStore {
             throw failure(e);
         }
         requireRoot();
+    }
+
+    /** Leaves 5 % of the file system, since it may also hold a broker's data. */
+    @Override
+    public long spareBytes() throws IOException {
+        try {
+            long sparedBytes = Math.clamp(files.totalBytes(root) / 20, MIN_SPARED_BYTES, MAX_SPARED_BYTES);
+            return Math.max(0, files.usableBytes(root) - sparedBytes);
+        } catch (IOException e) {
+            throw failure(e);
+        }
     }
 
     private boolean deleteUnlessUsed(Path path) throws IOException {

@@ -61,6 +61,11 @@ public interface ObjectStore extends AutoCloseable {
     /** Succeeds also if the object does not exist. */
     void delete(String key) throws IOException;
 
+    /** How much can be added without harm to others that use the same space; {@link Long#MAX_VALUE} if unknown. */
+    default long spareBytes() throws IOException {
+        return Long.MAX_VALUE;
+    }
+
     @Override
     default void close() {}
 

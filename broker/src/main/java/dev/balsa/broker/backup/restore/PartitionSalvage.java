@@ -42,8 +42,11 @@ import java.util.stream.Stream;
  * backup, it stages a description that replaces the backup's. Control thread only, and for one use.
  */
 final class PartitionSalvage {
-    /** @param localBytes what each replica takes on its disk */
-    record Result(StoredObject description, long localBytes, int maxBatchBytes) {}
+    /**
+     * @param localBytes what each replica takes on its disk
+     * @param tieredBytes what is copied to the cluster's object store
+     */
+    record Result(StoredObject description, long localBytes, long tieredBytes, int maxBatchBytes) {}
 
     private final Salvage salvage;
     private final RestoreTasks tasks;
@@ -295,9 +298,10 @@ final class PartitionSalvage {
                     chunk.setObject(salvaged.getObjectsCount() - 1);
                 });
         long localBytes = salvaged.getObjectsList().stream().skip(tiered).mapToLong(StoredObject::getSizeBytes).sum();
+        long tieredBytes = salvaged.getObjectsList().stream().limit(tiered).mapToLong(StoredObject::getSizeBytes).sum();
         if (!isChanged) {
             return CompletableFuture.completedFuture(
-                    new Result(partition.summary().getDescription(), localBytes, backup.getMaxBatchBytes()));
+                    new Result(partition.summary().getDescription(), localBytes, tieredBytes, backup.getMaxBatchBytes()));
         }
         var captured = new CapturedState(
                 aborted,
@@ -314,7 +318,7 @@ final class PartitionSalvage {
                                 .setState(PartitionBackups.encode(captured, entryCount, backup.getEndOffset()))
                                 .build()
                                 .toByteArray()))
-                .thenApply(staged -> new Result(staged, localBytes, backup.getMaxBatchBytes()));
+                .thenApply(staged -> new Result(staged, localBytes, tieredBytes, backup.getMaxBatchBytes()));
     }
 
     private String topic() {

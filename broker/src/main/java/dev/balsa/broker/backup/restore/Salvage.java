@@ -73,6 +73,7 @@ final class Salvage {
                                 .thenCompose(result -> onSalvaged(partition, result))))
                 .thenCompose(_ -> tasks.run(() -> new SpaceCheck(dependencies)
                         .require(plan, partition -> result(partition).localBytes())))
+                .thenCompose(_ -> requireRoomInStore())
                 .thenCompose(_ -> stageContents());
     }
 
@@ -143,6 +144,21 @@ final class Salvage {
         return result.maxBatchBytes() > limit.maxBytes()
                 ? Futures.failed(limit.exceededBy(partition.id() + ": ", result.maxBatchBytes()))
                 : CompletableFuture.completedFuture(null);
+    }
+
+    /** A directory store may share its file system with a broker. */
+    private CompletableFuture<Void> requireRoomInStore() {
+        long neededBytes = results.values().stream().mapToLong(PartitionSalvage.Result::tieredBytes).sum();
+        if (neededBytes == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return tasks.onStore(store -> store.own().spareBytes()).thenCompose(spareBytes -> spareBytes >= neededBytes
+                ? CompletableFuture.completedFuture(null)
+                : Futures.failed(Failure.of(
+                        ErrorReason.INVALID_REQUEST,
+                        "the restore needs " + Math.ceilDiv(neededBytes, 1 << 20)
+                                + " MiB in the object store for tiered segments, which has " + (spareBytes >> 20)
+                                + " MiB to spare; free or add space there, or restore fewer topics")));
     }
 
     private PartitionSalvage.Result result(RestorePlan.Partition partition) {
