@@ -15,7 +15,8 @@ public record RemoteSegment(
         SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs, long uploadId) {
     private static final int FIXED_BYTES = 60;
 
-    public RemoteSegment(SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
+    public RemoteSegment(
+            SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
         this(extent, logChecksum, indexBytes, indexChecksum, maxTimestampMs, 0);
     }
 
@@ -24,7 +25,9 @@ public record RemoteSegment(
     }
 
     public static boolean isEncodedSize(int sizeBytes) {
-        return sizeBytes == FIXED_BYTES || sizeBytes == FIXED_BYTES + Long.BYTES || sizeBytes == FIXED_BYTES + 2 * Long.BYTES;
+        return sizeBytes == FIXED_BYTES
+                || sizeBytes == FIXED_BYTES + Long.BYTES
+                || sizeBytes == FIXED_BYTES + 2 * Long.BYTES;
     }
 
     /**
@@ -32,7 +35,8 @@ public record RemoteSegment(
      * are omitted from the end while they are 0.
      */
     public byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + (uploadId != 0 ? 2 : extent.shareBytes() > 0 ? 1 : 0) * Long.BYTES)
+        ByteBuffer out = ByteBuffer.allocate(
+                        FIXED_BYTES + (uploadId != 0 ? 2 : extent.shareBytes() > 0 ? 1 : 0) * Long.BYTES)
                 .putLong(extent.baseOffset())
                 .putLong(extent.nextOffset())
                 .putLong(extent.sizeBytes())
@@ -59,6 +63,8 @@ public record RemoteSegment(
                 new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), shareBytes),
                 in.getInt(),
                 in.getInt(),
-                in.getInt(), in.getLong(), bytes.length > FIXED_BYTES + Long.BYTES ? in.getLong(FIXED_BYTES + Long.BYTES) : 0);
+                in.getInt(),
+                in.getLong(),
+                bytes.length > FIXED_BYTES + Long.BYTES ? in.getLong(FIXED_BYTES + Long.BYTES) : 0);
     }
 }

@@ -57,16 +57,18 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     CompletableFuture<ListBackupsResponse> listAll() {
         BackupState state = state();
         Comparator<BackupManifest> order = Comparator.<BackupManifest, Boolean>comparing(this::isOwn)
-                .thenComparingLong(one -> isOwn(one) ? one.getSequence() : one.getBackup().getCutTimeMs())
+                .thenComparingLong(
+                        one -> isOwn(one) ? one.getSequence() : one.getBackup().getCutTimeMs())
                 .reversed();
-        return list("", state).thenApply(listing -> ListBackupsResponse.newBuilder()
-                .addAllBackups(Stream.concat(state.backups().stream(), listing.unknown.stream())
-                        .sorted(order)
-                        .map(manifest -> describe(manifest, state))
-                        .toList())
-                .addAllProblems(listing.problems)
-                .setClusterId(broker.clusterId())
-                .build());
+        return list("", state)
+                .thenApply(listing -> ListBackupsResponse.newBuilder()
+                        .addAllBackups(Stream.concat(state.backups().stream(), listing.unknown.stream())
+                                .sorted(order)
+                                .map(manifest -> describe(manifest, state))
+                                .toList())
+                        .addAllProblems(listing.problems)
+                        .setClusterId(broker.clusterId())
+                        .build());
     }
 
     CompletableFuture<Listing> listOwn() {
@@ -79,7 +81,8 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
             return CompletableFuture.completedFuture(broker.objects().keys().manifest(backupId));
         }
         return keys("").thenCompose(keys -> keys.stream()
-                .filter(key -> ObjectKeys.backupId(key).equals(backupId) && !state().deleted().contains(backupId))
+                .filter(key -> ObjectKeys.backupId(key).equals(backupId)
+                        && !state().deleted().contains(backupId))
                 .findFirst()
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> Futures.failed(Failure.of(
@@ -92,23 +95,30 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         return state().backup(backupId)
                 .map(CompletableFuture::completedFuture)
                 .orElseGet(() -> locate(backupId)
-                        .thenCompose(key -> read(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key))));
+                        .thenCompose(key ->
+                                read(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key))));
     }
 
     CompletableFuture<DescribeBackupResponse> describe(String backupId) {
-        return find(backupId).thenCompose(manifest -> read(ObjectStorage.Pool.CONTROL, store -> {
-            BackupContents contents = StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
-            MetadataBackup metadata = StoredObjects.read(store, contents.getMetadata(), MetadataBackup.parser());
-            BackupState state = state();
-            return DescribeBackupResponse.newBuilder()
-                    .setBackup(describe(manifest, state))
-                    .addAllTopics(topics(contents, metadata))
-                    .addAllLost(Stream.concat(state.scrub().getDamageList().stream(), Stream.of(state.scrub().getOverflow()))
-                            .filter(damage -> state.backups().contains(manifest) && BackupState.affects(damage, manifest))
-                            .map(LostRanges::of)
-                            .toList())
-                    .build();
-        }));
+        return find(backupId)
+                .thenCompose(manifest -> read(ObjectStorage.Pool.CONTROL, store -> {
+                    BackupContents contents =
+                            StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
+                    MetadataBackup metadata =
+                            StoredObjects.read(store, contents.getMetadata(), MetadataBackup.parser());
+                    BackupState state = state();
+                    return DescribeBackupResponse.newBuilder()
+                            .setBackup(describe(manifest, state))
+                            .addAllTopics(topics(contents, metadata))
+                            .addAllLost(Stream.concat(
+                                            state.scrub().getDamageList().stream(),
+                                            Stream.of(state.scrub().getOverflow()))
+                                    .filter(damage ->
+                                            state.backups().contains(manifest) && BackupState.affects(damage, manifest))
+                                    .map(LostRanges::of)
+                                    .toList())
+                            .build();
+                }));
     }
 
     private static Collection<DescribeBackupResponse.Topic> topics(BackupContents contents, MetadataBackup metadata) {
@@ -132,7 +142,9 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     }
 
     private static Backup describe(BackupManifest manifest, BackupState state) {
-        return state.backup(manifest.getBackup().getBackupId()).map(state::describe).orElse(manifest.getBackup());
+        return state.backup(manifest.getBackup().getBackupId())
+                .map(state::describe)
+                .orElse(manifest.getBackup());
     }
 
     CompletableFuture<String> publish(BackupManifest manifest) {
@@ -162,9 +174,11 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                 .exceptionallyCompose(thrown -> {
                     Failure failure = ObjectStoreFailures.of(thrown);
                     // The store's remedies are about the cluster's own option.
-                    return Futures.failed(sourceUrl.isEmpty()
-                            ? failure
-                            : Failure.of(failure.reason(), failure.message().replace("object.store.url", "--from")));
+                    return Futures.failed(
+                            sourceUrl.isEmpty()
+                                    ? failure
+                                    : Failure.of(
+                                            failure.reason(), failure.message().replace("object.store.url", "--from")));
                 });
     }
 
@@ -182,12 +196,15 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
 
     private CompletableFuture<Listing> list(String folder, BackupState state) {
         Set<String> known = state.backups().stream()
-                .map(manifest -> broker.objects().keys().manifest(manifest.getBackup().getBackupId()))
+                .map(manifest ->
+                        broker.objects().keys().manifest(manifest.getBackup().getBackupId()))
                 .collect(Collectors.toSet());
         return keys(folder)
                 .thenCompose(keys -> broker.thread()
                         .inBatches(
-                                keys.stream().filter(key -> !known.contains(key)).toList(),
+                                keys.stream()
+                                        .filter(key -> !known.contains(key))
+                                        .toList(),
                                 CONCURRENT_READS,
                                 key -> read(ObjectStorage.Pool.CONTROL, store -> listOne(store, key))))
                 .thenApply(parts -> new Listing(
@@ -215,7 +232,9 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
             return isDiscarded ? Listing.EMPTY : new Listing(List.of(manifest), List.of(), List.of());
         } catch (ObjectStoreException e) {
             boolean isGone = e.kind() == ObjectStoreException.Kind.NOT_FOUND;
-            return isGone ? Listing.EMPTY : new Listing(List.of(), List.of(problem(key, e).build()), List.of());
+            return isGone
+                    ? Listing.EMPTY
+                    : new Listing(List.of(), List.of(problem(key, e).build()), List.of());
         }
     }
 

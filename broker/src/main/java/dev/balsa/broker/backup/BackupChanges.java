@@ -51,10 +51,13 @@ final class BackupChanges {
             throws FailureException {
         BackupState state = image.backups();
         if (image.isStoreFrozen()) {
-            throw Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE).toException();
+            throw Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE)
+                    .toException();
         }
         if (state.backups().size() >= BackupState.MAX_BACKUPS) {
-            throw Failures.invalid("the cluster has " + BackupState.MAX_BACKUPS + " backups, which is the limit; delete some with `balsa backup delete`").toException();
+            throw Failures.invalid("the cluster has " + BackupState.MAX_BACKUPS
+                            + " backups, which is the limit; delete some with `balsa backup delete`")
+                    .toException();
         }
         return state.started(StoredBackupJob.newBuilder()
                 .setJob(job)

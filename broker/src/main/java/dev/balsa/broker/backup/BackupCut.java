@@ -232,7 +232,8 @@ final class BackupCut {
                 return Futures.failed(
                         Failure.of(ErrorReason.NO_LEADER, partition.id() + " was deleted during the cut"));
             }
-            byLeader.computeIfAbsent(broker.leaderOf(partition.id()), _ -> new ArrayList<>()).add(partition);
+            byLeader.computeIfAbsent(broker.leaderOf(partition.id()), _ -> new ArrayList<>())
+                    .add(partition);
         }
         List<PartitionAssignment> leaderless = byLeader.get(LeaderAddress.UNKNOWN_ID);
         if (leaderless != null) {

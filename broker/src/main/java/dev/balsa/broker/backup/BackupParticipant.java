@@ -90,7 +90,13 @@ public final class BackupParticipant implements AutoCloseable {
                 case CUT_STEP_CAPTURE -> {
                     Set<Long> withQueues = Set.copyOf(request.getQueueGroupIdsList());
                     Set<Long> untiered = Set.copyOf(request.getUntieredGroupIdsList());
-                    yield forEachGroup(request, group -> cut.capture(group, withQueues.contains(group.value()), !untiered.contains(group.value()), deadlineNanos));
+                    yield forEachGroup(
+                            request,
+                            group -> cut.capture(
+                                    group,
+                                    withQueues.contains(group.value()),
+                                    !untiered.contains(group.value()),
+                                    deadlineNanos));
                 }
                 case CUT_STEP_RELEASE -> forEachGroup(request, group -> cut.release(group, deadlineNanos));
                 case CUT_STEP_DISCARD -> {
@@ -226,7 +232,8 @@ public final class BackupParticipant implements AutoCloseable {
                     });
         }
 
-        CompletableFuture<CutResult> capture(RaftGroupId group, boolean hasQueues, boolean isTiered, long deadlineNanos) {
+        CompletableFuture<CutResult> capture(
+                RaftGroupId group, boolean hasQueues, boolean isTiered, long deadlineNanos) {
             if (!equals(cuts.get(id))) {
                 return lost();
             }

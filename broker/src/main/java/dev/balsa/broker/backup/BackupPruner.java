@@ -45,21 +45,26 @@ final class BackupPruner {
             return;
         }
         plannedVersion = image.version();
-        plan(image).ifPresent(plan -> work = broker.thread()
-                .adopt(prune(plan, image.backups()))
-                .exceptionallyCompose(thrown -> {
-                    LOG.debug("Cannot delete expired backups yet: {}", Futures.failure(thrown).message());
-                    plannedVersion = -1;
-                    return broker.thread().delay(RETRY_MS);
-                }));
+        plan(image)
+                .ifPresent(plan -> work = broker.thread()
+                        .adopt(prune(plan, image.backups()))
+                        .exceptionallyCompose(thrown -> {
+                            LOG.debug(
+                                    "Cannot delete expired backups yet: {}",
+                                    Futures.failure(thrown).message());
+                            plannedVersion = -1;
+                            return broker.thread().delay(RETRY_MS);
+                        }));
     }
 
     /** Keeps everything while no backup is intact, since each may have what the others have lost. */
     private Optional<Plan> plan(MetadataImage image) {
         BackupState state = image.backups();
-        List<BackupManifest> expired = new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.backups()));
-        List<BackupManifest> intact =
-                expired.isEmpty() ? List.of() : state.backups().stream().filter(one -> !state.isDamaged(one)).toList();
+        List<BackupManifest> expired =
+                new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.backups()));
+        List<BackupManifest> intact = expired.isEmpty()
+                ? List.of()
+                : state.backups().stream().filter(one -> !state.isDamaged(one)).toList();
         if (intact.isEmpty()) {
             return Optional.empty();
         }
@@ -68,7 +73,8 @@ final class BackupPruner {
                 .filter(one -> one.getSequence() > newestExpired)
                 .findFirst()
                 .orElse(intact.getFirst());
-        expired.removeIf(one -> one.equals(survivor) || BackupChanges.isInUse(state, one.getBackup().getBackupId()));
+        expired.removeIf(one -> one.equals(survivor)
+                || BackupChanges.isInUse(state, one.getBackup().getBackupId()));
         return expired.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Plan(
@@ -79,7 +85,9 @@ final class BackupPruner {
     private CompletableFuture<Void> prune(Plan plan, BackupState state) {
         int term = broker.controller().leadingTerm();
         var check = new StoreCheck(
-                broker, new StoreCheck.Scope(_ -> true, _ -> true, () -> broker.controller().leadingTerm() == term, _ -> {}));
+                broker,
+                new StoreCheck.Scope(
+                        _ -> true, _ -> true, () -> broker.controller().leadingTerm() == term, _ -> {}));
         CompletableFuture<?> checked = plan.expired.reversed().stream()
                 .filter(one -> !state.isDamaged(one))
                 .findFirst()
@@ -93,14 +101,16 @@ final class BackupPruner {
             return lost.isEmpty()
                     ? broker.submit(new ControllerCommand.ChangeBackups(
                             image -> delete(plan, image).withScrub(check::addRepairs)))
-                    : Futures.failed(Failure.of(ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
+                    : Futures.failed(Failure.of(
+                            ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
         });
     }
 
     private BackupState delete(Plan plan, MetadataImage image) {
         BackupState state = image.backups();
         if (state.backups().contains(plan.survivor) && !state.isDamaged(plan.survivor) && !image.isStoreFrozen()) {
-            for (BackupManifest manifest : BackupSchedule.of(image, broker.config()).expired(state.backups())) {
+            for (BackupManifest manifest :
+                    BackupSchedule.of(image, broker.config()).expired(state.backups())) {
                 String backupId = manifest.getBackup().getBackupId();
                 if (plan.expired.contains(manifest) && !BackupChanges.isInUse(state, backupId)) {
                     state = state.withDeleted(backupId);

@@ -40,17 +40,22 @@ public final class BackupRequests implements BackupApi.Operations {
     private final JobSupervisor jobs;
     private final Restores restores;
     private final StoreScrubber scrubber;
- private final Suspects suspects;
- private final BackupCatalog catalog;
+    private final Suspects suspects;
+    private final BackupCatalog catalog;
 
     public BackupRequests(
-            BackupDependencies broker, ControllerRouter controller, JobSupervisor jobs, Restores restores, StoreScrubber scrubber, Suspects suspects) {
+            BackupDependencies broker,
+            ControllerRouter controller,
+            JobSupervisor jobs,
+            Restores restores,
+            StoreScrubber scrubber,
+            Suspects suspects) {
         this.broker = broker;
         this.controller = controller;
         this.jobs = jobs;
         this.restores = restores;
- this.scrubber = scrubber;
- this.suspects = suspects;
+        this.scrubber = scrubber;
+        this.suspects = suspects;
         this.catalog = new BackupCatalog(broker);
     }
 
@@ -68,14 +73,18 @@ public final class BackupRequests implements BackupApi.Operations {
     public CompletableFuture<BackupJob> restore(RequestContext context, RestoreBackupRequest request) {
         BackupJob job = BackupChanges.newJob(broker, request.getRequestId()).toBuilder()
                 .setBackupId(request.getBackupId())
-                .setKind(request.getDryRun() ? BackupJobKind.BACKUP_JOB_KIND_DRY_RUN : request.getTopic().isEmpty()
-                                ? BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER
-                                : BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC)
+                .setKind(
+                        request.getDryRun()
+                                ? BackupJobKind.BACKUP_JOB_KIND_DRY_RUN
+                                : request.getTopic().isEmpty()
+                                        ? BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER
+                                        : BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC)
                 .build();
         return start(
                 context,
                 job,
-                image -> new BackupCatalog(broker, request.getSourceUrl()).find(request.getBackupId())
+                image -> new BackupCatalog(broker, request.getSourceUrl())
+                        .find(request.getBackupId())
                         .thenApply(manifest -> StoredBackupJob.newBuilder()
                                 .setJob(job)
                                 .setRestore(request)
@@ -127,11 +136,17 @@ public final class BackupRequests implements BackupApi.Operations {
                     "the cluster has no object store; set object.store.url on every node"));
         }
         var response = ScrubStoreResponse.newBuilder();
-        return change(context, image -> image.backups().withScrub(scrub -> {
-                    response.setNumber(scrub.getRequested() + 1);
-                    scrub.setRequested(response.getNumber()).setRequestedAtMs(broker.clusterClock().now().estimateMs());
-                    return isQuick ? scrub : scrub.setReadRequested(true).clearCursor();
-                }))
+        return change(
+                        context,
+                        image -> image.backups().withScrub(scrub -> {
+                            response.setNumber(scrub.getRequested() + 1);
+                            scrub.setRequested(response.getNumber())
+                                    .setRequestedAtMs(
+                                            broker.clusterClock().now().estimateMs());
+                            return isQuick
+                                    ? scrub
+                                    : scrub.setReadRequested(true).clearCursor();
+                        }))
                 .thenApply(_ -> response.build());
     }
 
@@ -160,7 +175,8 @@ public final class BackupRequests implements BackupApi.Operations {
             var status = GetBackupStatusResponse.newBuilder()
                     .setIntervalMs(schedule.intervalMs())
                     .setKeep(schedule.keep())
-                    .setStoreUrl(broker.objects().url()).setScrub(scrubber.status(image.backups()));
+                    .setStoreUrl(broker.objects().url())
+                    .setScrub(scrubber.status(image.backups()));
             image.backups().jobs().forEach(job -> status.addJobs(jobs.withProgress(job.getJob())));
             image.backups().latestBackup().ifPresent(status::setLatest);
             return status.build();
@@ -171,7 +187,10 @@ public final class BackupRequests implements BackupApi.Operations {
     public CompletableFuture<CancelRestoreResponse> cancelRestore(RequestContext context) {
         var response = CancelRestoreResponse.newBuilder();
         ControllerCommand.BackupChange cancel = image -> {
-            StoredBackupJob running = image.backups().running().filter(StoredBackupJob::hasRestore).orElse(null);
+            StoredBackupJob running = image.backups()
+                    .running()
+                    .filter(StoredBackupJob::hasRestore)
+                    .orElse(null);
             if (running == null) {
                 return image.backups();
             }
@@ -187,14 +206,14 @@ public final class BackupRequests implements BackupApi.Operations {
         return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
     }
 
-    
-
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
         return catalog.locate(backupId)
                 .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
                         ? new StoreOwnership(broker).requireMayDelete()
                         : Futures.failed(Failures.invalid("backup " + backupId
-                                + " belongs to another cluster; delete it there. If that cluster is gone, remove " + key + " and its copy below " + ObjectKeys.MANIFEST_COPIES + " from the store, and after its last backup everything under clusters/<its id>/")))
+                                + " belongs to another cluster; delete it there. If that cluster is gone, remove " + key
+                                + " and its copy below " + ObjectKeys.MANIFEST_COPIES
+                                + " from the store, and after its last backup everything under clusters/<its id>/")))
                 .thenCompose(_ -> change(context, image -> BackupChanges.delete(image.backups(), backupId)));
     }
 

@@ -52,8 +52,8 @@ final class BackupRunner implements JobRunner {
     private @Nullable BackupCut lastCut;
     private @Nullable Uploaded uploaded;
     private int permanentFailures;
- private boolean sharesObjects = true;
- private long mostChecked;
+    private boolean sharesObjects = true;
+    private long mostChecked;
 
     BackupRunner(BackupDependencies broker, RunningJob job) {
         this.broker = broker;
@@ -91,8 +91,6 @@ final class BackupRunner implements JobRunner {
         }
     }
 
-    
-
     private static List<PartitionBackupSummary> partitions(BackupContents contents) {
         return contents.getTopicsList().stream()
                 .flatMap(topic -> topic.getPartitionsList().stream())
@@ -100,11 +98,13 @@ final class BackupRunner implements JobRunner {
     }
 
     private CompletableFuture<Void> resume(BackupCatalog.Listing own) {
-        Optional<BackupManifest> published = own.unknown().stream().filter(one -> one.getBackup().getBackupId().equals(backupId)).findFirst();
+        Optional<BackupManifest> published = own.unknown().stream()
+                .filter(one -> one.getBackup().getBackupId().equals(backupId))
+                .findFirst();
         if (published.isPresent()) {
- // Its second copy may be missing.
- return catalog.publish(published.get()).thenCompose(_ -> complete(published.get()));
- }
+            // Its second copy may be missing.
+            return catalog.publish(published.get()).thenCompose(_ -> complete(published.get()));
+        }
         if (job.stored().hasManifest() || wasRecovered()) {
             return publish();
         }
@@ -126,8 +126,9 @@ final class BackupRunner implements JobRunner {
      */
     private CompletableFuture<Void> checkAndCommit(BackupManifest manifest, List<String> warnings) {
         job.phase("checking objects");
-        Set<String> doubtful = ScrubChanges.keys(broker.metadata().image().backups().scrub());
-        
+        Set<String> doubtful =
+                ScrubChanges.keys(broker.metadata().image().backups().scrub());
+
         var checked = new AtomicLong();
         var check = new StoreCheck(broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> {
             if (checked.incrementAndGet() > mostChecked) {
@@ -157,25 +158,34 @@ final class BackupRunner implements JobRunner {
                 uploaded = null;
                 captures.clear();
                 sharesObjects &= ObjectKeys.SegmentKey.parse(damage.getKey()).isPresent();
-                throw Failure.of(ErrorReason.OBJECT_CORRUPT, damage.getProblem() + "; see `balsa cluster health`").toException();
+                throw Failure.of(ErrorReason.OBJECT_CORRUPT, damage.getProblem() + "; see `balsa cluster health`")
+                        .toException();
             }
         }
         BackupManifest.Builder checked = manifest.toBuilder();
         if (!lost.isEmpty()) {
             checked.getBackupBuilder().setCondition(BackupCondition.BACKUP_CONDITION_DAMAGED);
         }
-        BackupJob described = lost.addTo(job.stored().getJob().toBuilder().addAllWarnings(warnings).build());
+        BackupJob described = lost.addTo(
+                job.stored().getJob().toBuilder().addAllWarnings(warnings).build());
         return job.update(
                 stored -> stored.hasManifest()
                         ? stored
-                        : stored.toBuilder().setManifest(checked).setJob(described).build(),
+                        : stored.toBuilder()
+                                .setManifest(checked)
+                                .setJob(described)
+                                .build(),
                 new ControllerCommand.ChangeBackups(image -> image.backups().withScrub(check::addRepairs)));
     }
 
     /** A parent that is gone or damaged only makes the backup a full one. */
     private CompletableFuture<BackupContents> readParent() {
-        
-        return broker.metadata().image().backups().backup(job.stored().getParentId()).filter(_ -> sharesObjects)
+
+        return broker.metadata()
+                .image()
+                .backups()
+                .backup(job.stored().getParentId())
+                .filter(_ -> sharesObjects)
                 .map(parent -> broker.store(ObjectStorage.Pool.CONTROL, store -> {
                     try {
                         return StoredObjects.read(store, parent.getContents(), BackupContents.parser());
@@ -218,8 +228,8 @@ final class BackupRunner implements JobRunner {
                 .mapToLong(PartitionBackupSummary::getUploadedBytes)
                 .sum();
         BackupManifest.Builder manifest = BackupManifest.newBuilder().setContents(root);
- for (NeededObject needed : NeededObject.ofCluster(manifest.build(), contents)) {
- StoredObject object = needed.object();
+        for (NeededObject needed : NeededObject.ofCluster(manifest.build(), contents)) {
+            StoredObject object = needed.object();
             sizeBytes += object.getSizeBytes();
             uploadedBytes += object.getKey().startsWith(prefix) ? object.getSizeBytes() : 0;
         }

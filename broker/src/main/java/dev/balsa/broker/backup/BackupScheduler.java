@@ -29,14 +29,14 @@ public final class BackupScheduler {
     private static final long REVIEW_INTERVAL_MS = 600_000;
     private static final long REVIEW_RETRY_MS = 10_000;
     private static final long FAILED_BACKUP_RETRY_MS = 600_000;
-    
 
     /** What a review of the manifests rests on. */
-    private record Basis(int term, List<StoredBackupJob> jobs, List<String> deleted, long scheduledAtMs, BackupSchedule schedule) {}
+    private record Basis(
+            int term, List<StoredBackupJob> jobs, List<String> deleted, long scheduledAtMs, BackupSchedule schedule) {}
 
     private final BackupDependencies broker;
     private final BackupCatalog catalog;
- private final BackupPruner pruner;
+    private final BackupPruner pruner;
     private Future<?> work = CompletableFuture.completedFuture(null);
     private @Nullable Basis reviewed;
     private long reviewedNanos;
@@ -45,7 +45,7 @@ public final class BackupScheduler {
     public BackupScheduler(BackupDependencies broker) {
         this.broker = broker;
         this.catalog = new BackupCatalog(broker);
- this.pruner = new BackupPruner(broker);
+        this.pruner = new BackupPruner(broker);
     }
 
     public void tick() {
@@ -95,11 +95,12 @@ public final class BackupScheduler {
     }
 
     private CompletableFuture<Void> review(Basis basis) {
-        return catalog.listOwn().thenCompose(own -> broker.thread()
-                .inBatches(own.leftovers(), 1, catalog::remove)
-                .thenCompose(_ -> own.unknown().isEmpty()
-                        ? CompletableFuture.completedFuture(null)
-                        : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown()))));
+        return catalog.listOwn()
+                .thenCompose(own -> broker.thread()
+                        .inBatches(own.leftovers(), 1, catalog::remove)
+                        .thenCompose(_ -> own.unknown().isEmpty()
+                                ? CompletableFuture.completedFuture(null)
+                                : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown()))));
     }
 
     /** Has no effect if the basis has changed. */
@@ -114,7 +115,9 @@ public final class BackupScheduler {
     private Basis basis(MetadataImage image) {
         return new Basis(
                 broker.controller().leadingTerm(),
-                image.backups().jobs(), image.backups().deleted(), image.backups().scheduledAtMs(),
+                image.backups().jobs(),
+                image.backups().deleted(),
+                image.backups().scheduledAtMs(),
                 BackupSchedule.of(image, broker.config()));
     }
 }

@@ -30,9 +30,11 @@ import java.util.stream.Collectors;
  * @param logStarts the positive log start offsets, by Raft group id
  * @param unlisted the keys of {@link UnlistedObjects}
  */
-record DeletedRecords(MetadataImage image, SortedSet<UUID> tombstones, Map<Long, Long> logStarts, Set<String> unlisted) {
+record DeletedRecords(
+        MetadataImage image, SortedSet<UUID> tombstones, Map<Long, Long> logStarts, Set<String> unlisted) {
     /** Asks all replicas of tiered partitions. A broker that does not respond contributes no evidence. */
-    static CompletableFuture<DeletedRecords> collect(MetadataImage image, GarbageCollector.LogStarts brokers, Set<String> unlisted) {
+    static CompletableFuture<DeletedRecords> collect(
+            MetadataImage image, GarbageCollector.LogStarts brokers, Set<String> unlisted) {
         List<PartitionImage> partitions = image.topics().values().stream()
                 .filter(topic -> topic.isTiered() || image.tieredTopics().contains(topic.id()))
                 .flatMap(topic -> topic.partitions().stream())

@@ -45,7 +45,13 @@ public final class GarbageCollector {
     }
 
     /** Changes when there may be new garbage, apart from that of retention. */
-    private record Trigger(int term, List<StoredBackupJob> jobs, List<String> deletedBackups, long tombstones, long takeover, int fences) {}
+    private record Trigger(
+            int term,
+            List<StoredBackupJob> jobs,
+            List<String> deletedBackups,
+            long tombstones,
+            long takeover,
+            int fences) {}
 
     /** Records that a running backup may have captured before their deletion. Later backups cannot have them. */
     private record Deferred(DeletedRecords records, String backupId) {}
@@ -116,7 +122,8 @@ public final class GarbageCollector {
         }
         var trigger = new Trigger(
                 term,
-                image.backups().jobs(), image.backups().deleted(),
+                image.backups().jobs(),
+                image.backups().deleted(),
                 tombstones,
                 StoreOwnership.takeover(image),
                 image.fenced().size());
@@ -210,10 +217,10 @@ public final class GarbageCollector {
     private CompletableFuture<Void> sweep(DeletedRecords records) {
         Set<UUID> empty = new TreeSet<>(records.tombstones());
         return tiered.run(records.image(), key -> {
-                    Optional<ObjectKeys.SegmentKey> segment =
-                            ObjectKeys.SegmentKey.parse(key);
+                    Optional<ObjectKeys.SegmentKey> segment = ObjectKeys.SegmentKey.parse(key);
                     segment.ifPresent(found -> empty.remove(found.topicId()));
-                    return segment.filter(records::contains).isPresent() || records.unlisted().contains(key);
+                    return segment.filter(records::contains).isPresent()
+                            || records.unlisted().contains(key);
                 })
                 .thenCompose(_ -> expireTombstones(empty));
     }

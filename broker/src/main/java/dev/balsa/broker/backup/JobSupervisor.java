@@ -27,7 +27,7 @@ public final class JobSupervisor {
     private final BackupDependencies broker;
     private final Function<RunningJob, JobRunner> restores;
     private volatile @Nullable Active active;
- private Future<?> rollback = CompletableFuture.completedFuture(null);
+    private Future<?> rollback = CompletableFuture.completedFuture(null);
 
     public JobSupervisor(BackupDependencies broker, Function<RunningJob, JobRunner> restores) {
         this.broker = broker;
@@ -46,13 +46,16 @@ public final class JobSupervisor {
             BackupJob job = previous.job.stored().getJob();
             switch (job.getState()) {
                 case BACKUP_JOB_STATE_COMPLETE -> LOG.info("{} is complete", name(job));
-                case BACKUP_JOB_STATE_PARTIAL -> LOG.warn("{} has ended, but lacks {} ranges", name(job), job.getTotalLost());
- case BACKUP_JOB_STATE_FAILED -> LOG.warn("{} has failed: {}", name(job), job.getError());
+                case BACKUP_JOB_STATE_PARTIAL ->
+                    LOG.warn("{} has ended, but lacks {} ranges", name(job), job.getTotalLost());
+                case BACKUP_JOB_STATE_FAILED -> LOG.warn("{} has failed: {}", name(job), job.getError());
                 default -> LOG.info("{} is left to the next active controller", name(job));
             }
         }
         int term = broker.controller().leadingTerm();
-        if (term != 0 && rollback.isDone() && broker.metadata().image().backups().rollingBack().isPresent()) {
+        if (term != 0
+                && rollback.isDone()
+                && broker.metadata().image().backups().rollingBack().isPresent()) {
             rollback = broker.submit(new ControllerCommand.Restore(new RestoreRequest.RemoveSettings()));
         }
         Optional<StoredBackupJob> stored = broker.metadata().image().backups().running();

@@ -39,7 +39,8 @@ record ListedSegments(List<NeededObject> objects, long localStartOffset, long up
     }
 
     /** Likewise, for any replica. */
-    static CompletableFuture<ListedSegments> of(BackupDependencies broker, PartitionAssignment partition, int brokerId) {
+    static CompletableFuture<ListedSegments> of(
+            BackupDependencies broker, PartitionAssignment partition, int brokerId) {
         List<NeededObject> objects = new ArrayList<>();
         // The floor of the first page holds for the later ones.
         return page(broker, partition, brokerId, objects)
@@ -52,14 +53,16 @@ record ListedSegments(List<NeededObject> objects, long localStartOffset, long up
         ObjectKeys keys = broker.objects().keys();
         int number = partition.partition().partition();
         return broker.thread()
-                .adopt(broker.storePeers().listSegments(brokerId, partition.partition().group(), fromOffset))
+                .adopt(broker.storePeers()
+                        .listSegments(brokerId, partition.partition().group(), fromOffset))
                 .thenCompose(page -> {
                     for (ByteString bytes : page.getSegmentsList()) {
                         RemoteSegment segment = RemoteSegment.decode(bytes.toByteArray());
                         Stream.of(
                                         keys.segmentLog(partition.topicId(), number, segment),
                                         keys.segmentIndex(partition.topicId(), number, segment))
-                                .map(object -> NeededObject.ofTiered(object, partition.topic(), page.getLogStartOffset()))
+                                .map(object ->
+                                        NeededObject.ofTiered(object, partition.topic(), page.getLogStartOffset()))
                                 .forEach(objects::add);
                     }
                     return page.getHasMore()

@@ -30,7 +30,9 @@ public final class LostRanges {
 
     public void add(LostRange range) {
         String cause = range.getCause();
-        ranges.add(range.toBuilder().setCause(cause.substring(0, Math.min(cause.length(), MAX_CAUSE_CHARS))).build());
+        ranges.add(range.toBuilder()
+                .setCause(cause.substring(0, Math.min(cause.length(), MAX_CAUSE_CHARS)))
+                .build());
     }
 
     public boolean isEmpty() {
@@ -51,7 +53,8 @@ public final class LostRanges {
     public static String describe(LostRange range) {
         return range.getTopic().isEmpty()
                 ? range.getCause()
-                : "the offsets " + range.getStartOffset() + " to " + Math.max(range.getStartOffset(), range.getEndOffset() - 1) + " of "
+                : "the offsets " + range.getStartOffset() + " to "
+                        + Math.max(range.getStartOffset(), range.getEndOffset() - 1) + " of "
                         + new PartitionId(range.getTopic(), range.getPartition()) + ": " + range.getCause();
     }
 
@@ -68,7 +71,9 @@ public final class LostRanges {
                     && range.getStartOffset() <= last.getEndOffset()) {
                 joined.set(
                         joined.size() - 1,
-                        last.toBuilder().setEndOffset(Math.max(last.getEndOffset(), range.getEndOffset())).build());
+                        last.toBuilder()
+                                .setEndOffset(Math.max(last.getEndOffset(), range.getEndOffset()))
+                                .build());
             } else {
                 joined.add(range);
             }

@@ -27,7 +27,13 @@ import java.util.stream.Stream;
  * @param chunk set for the roles ENTRIES and COMPACTED
  */
 public record NeededObject(
-        StoredObject object, Role role, String topic, int partition, long startOffset, long endOffset, BackupChunk chunk) {
+        StoredObject object,
+        Role role,
+        String topic,
+        int partition,
+        long startOffset,
+        long endOffset,
+        BackupChunk chunk) {
     /** What an object holds. */
     public enum Role {
         /** No records, so that it is stored twice. */
@@ -115,12 +121,14 @@ public record NeededObject(
         }
         long offset = objects.isEmpty() ? backup.getStartOffset() : objects.getLast().endOffset;
         for (BackupChunk chunk : backup.getPrefix().getChunksList()) {
-            objects.add(ofChunk(topic, backup, chunk, Role.COMPACTED, Math.max(offset, chunk.getStart()), chunk.getEnd()));
+            objects.add(
+                    ofChunk(topic, backup, chunk, Role.COMPACTED, Math.max(offset, chunk.getStart()), chunk.getEnd()));
             offset = objects.getLast().endOffset;
         }
         offset = Math.max(offset, backup.getPrefix().getEndOffset());
         for (BackupChunk chunk : backup.getChunksList()) {
-            objects.add(ofChunk(topic, backup, chunk, Role.ENTRIES, offset, lastEntry(chunk).nextOffset()));
+            objects.add(ofChunk(
+                    topic, backup, chunk, Role.ENTRIES, offset, lastEntry(chunk).nextOffset()));
             offset = objects.getLast().endOffset;
         }
         return objects;
@@ -140,7 +148,8 @@ public record NeededObject(
 
     /** @param logStartOffset the records before it are deleted */
     public static NeededObject ofTiered(StoredObject object, String topic, long logStartOffset) {
-        ObjectKeys.SegmentKey segment = ObjectKeys.SegmentKey.parse(object.getKey()).orElseThrow();
+        ObjectKeys.SegmentKey segment =
+                ObjectKeys.SegmentKey.parse(object.getKey()).orElseThrow();
         return new NeededObject(
                 object,
                 segment.logKey().equals(object.getKey()) ? Role.SEGMENT : Role.INDEX,

@@ -54,19 +54,26 @@ public record ObjectRebuild(ObjectStore store) {
     }
 
     private byte[] index(StoredObject index) throws IOException {
-        ObjectKeys.SegmentKey segment = ObjectKeys.SegmentKey.parse(index.getKey()).orElseThrow();
-        long sizeBytes = store.head(segment.logKey()).orElseThrow(() -> ObjectStoreException.notFound(segment.logKey()));
-        return StoredObjects.scan(store, StoredObjects.reference(segment.logKey(), sizeBytes, segment.checksum()), _ -> {})
+        ObjectKeys.SegmentKey segment =
+                ObjectKeys.SegmentKey.parse(index.getKey()).orElseThrow();
+        long sizeBytes =
+                store.head(segment.logKey()).orElseThrow(() -> ObjectStoreException.notFound(segment.logKey()));
+        return StoredObjects.scan(
+                        store, StoredObjects.reference(segment.logKey(), sizeBytes, segment.checksum()), _ -> {})
                 .indexBytes();
     }
 
     /** A full backup uploads the chunks of its predecessors again, under the same names. */
     private Optional<ByteString> fromOtherBackups(StoredObject chunk) throws IOException {
         ObjectKeys keys = ObjectKeys.ofOwner(chunk.getKey());
-        String name = chunk.getKey().substring(chunk.getKey().indexOf('/', keys.backupData().length()) + 1);
-        List<String> manifests = StoredObjects.manifestKeys(store, keys.clusterId() + "/").reversed();
+        String name = chunk.getKey()
+                .substring(chunk.getKey().indexOf('/', keys.backupData().length()) + 1);
+        List<String> manifests =
+                StoredObjects.manifestKeys(store, keys.clusterId() + "/").reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_OTHER_BACKUPS))) {
-            StoredObject other = chunk.toBuilder().setKey(keys.backupData(ObjectKeys.backupId(manifest)) + name).build();
+            StoredObject other = chunk.toBuilder()
+                    .setKey(keys.backupData(ObjectKeys.backupId(manifest)) + name)
+                    .build();
             Optional<ByteString> content =
                     other.equals(chunk) ? Optional.empty() : attempt(other, () -> StoredObjects.read(store, other));
             if (content.isPresent()) {

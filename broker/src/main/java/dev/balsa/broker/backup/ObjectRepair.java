@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 record ObjectRepair(BackupDependencies broker) {
     private static final Logger LOG = LoggerFactory.getLogger(ObjectRepair.class);
 
- /** What has become of a damaged object. */
+    /** What has become of a damaged object. */
     enum Outcome {
         REPAIRED,
         /** A restore does without it, but it could not be written. */
@@ -39,16 +39,19 @@ record ObjectRepair(BackupDependencies broker) {
     CompletableFuture<Outcome> repair(NeededObject needed) {
         Optional<PartitionAssignment> partition =
                 ListedSegments.partition(broker.metadata().image(), ObjectKeys.partitionOf(needed.key()));
-        if (partition.isEmpty() || needed.role() == NeededObject.Role.METADATA || needed.role() == NeededObject.Role.INDEX) {
+        if (partition.isEmpty()
+                || needed.role() == NeededObject.Role.METADATA
+                || needed.role() == NeededObject.Role.INDEX) {
             return fromStore(needed);
         }
         return fromReplicas(needed, partition.get()).thenCompose(replicas -> {
- if (replicas == Replicas.REPAIRED) {
+            if (replicas == Replicas.REPAIRED) {
                 return CompletableFuture.completedFuture(Outcome.REPAIRED);
             }
-            return fromStore(needed).thenCompose(outcome -> outcome == Outcome.LOST && needed.role() == NeededObject.Role.SEGMENT
-                    ? onSegmentLost(needed, partition.get(), replicas)
-                    : CompletableFuture.completedFuture(outcome));
+            return fromStore(needed)
+                    .thenCompose(outcome -> outcome == Outcome.LOST && needed.role() == NeededObject.Role.SEGMENT
+                            ? onSegmentLost(needed, partition.get(), replicas)
+                            : CompletableFuture.completedFuture(outcome));
         });
     }
 
@@ -104,7 +107,8 @@ record ObjectRepair(BackupDependencies broker) {
         return result;
     }
 
-    private CompletableFuture<Outcome> onSegmentLost(NeededObject needed, PartitionAssignment partition, Replicas replicas) {
+    private CompletableFuture<Outcome> onSegmentLost(
+            NeededObject needed, PartitionAssignment partition, Replicas replicas) {
         return ListedSegments.ofLeader(broker, partition).thenCompose(listed -> {
             if (!listed.keys().contains(needed.key())) {
                 return CompletableFuture.completedFuture(Outcome.LOST);
@@ -113,11 +117,13 @@ record ObjectRepair(BackupDependencies broker) {
                 return CompletableFuture.completedFuture(Outcome.LOST_ONLY_COPY);
             }
             // The same bytes keep the backups intact, so it is worth waiting for a replica that may have them.
- return replicas == Replicas.SOME_FAILED
+            return replicas == Replicas.SOME_FAILED
                     ? CompletableFuture.completedFuture(Outcome.LOST)
                     : ask(
                                     broker.leaderOf(partition.id()),
-                                    request(needed, partition).setReplacedEndOffset(needed.endOffset()).build())
+                                    request(needed, partition)
+                                            .setReplacedEndOffset(needed.endOffset())
+                                            .build())
                             .thenApply(_ -> Outcome.LOST);
         });
     }

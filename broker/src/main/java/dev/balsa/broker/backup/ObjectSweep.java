@@ -73,10 +73,7 @@ final class ObjectSweep {
     private CompletableFuture<Void> list(
             ListingPages pages, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
         return call(pages::next).thenCompose(page -> {
- page.stream()
-                    .map(ObjectStore.Listed::key)
-                    .filter(isCandidate)
-                    .forEach(batch::add);
+            page.stream().map(ObjectStore.Listed::key).filter(isCandidate).forEach(batch::add);
             if (!pages.hasNext()) {
                 return sweep(batch, basis);
             }
@@ -94,7 +91,9 @@ final class ObjectSweep {
         return new StoreOwnership(broker).requireMayDelete().thenCompose(image -> {
             image.backups()
                     .running()
-                    .map(job -> job.hasRestore() ? keys.staging(job) : keys.backupData(job.getJob().getBackupId()))
+                    .map(job -> job.hasRestore()
+                            ? keys.staging(job)
+                            : keys.backupData(job.getJob().getBackupId()))
                     .ifPresent(running -> batch.removeIf(key -> key.startsWith(running)));
             return listManifests()
                     .thenCompose(listed -> broker.readImage().thenCompose(after -> {
@@ -103,7 +102,13 @@ final class ObjectSweep {
                                 after.backups().deleted().equals(image.backups().deleted())
                                         && after.fenced().equals(basis.fenced());
                         return isCurrent
-                                ? readManifests(image.backups(), listed).thenApply(found -> Stream.concat(found.stream(), after.backups().backups().stream().map(BackupManifest::getContents)).distinct().toList())
+                                ? readManifests(image.backups(), listed)
+                                        .thenApply(found -> Stream.concat(
+                                                        found.stream(),
+                                                        after.backups().backups().stream()
+                                                                .map(BackupManifest::getContents))
+                                                .distinct()
+                                                .toList())
                                 : Futures.failed(Failures.noLeader("the metadata has changed meanwhile"));
                     }))
                     .thenCompose(contents -> deleteUnreferenced(batch, contents));
@@ -115,9 +120,9 @@ final class ObjectSweep {
     }
 
     /**
- * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup loses
- * its manifest before its data.
- */
+     * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup loses
+     * its manifest before its data.
+     */
     CompletableFuture<List<StoredObject>> readManifests(BackupState state) {
         return listManifests().thenCompose(listed -> readManifests(state, listed));
     }
@@ -139,7 +144,8 @@ final class ObjectSweep {
                                 state.backups().stream(),
                                 stored.stream().flatMap(Optional::stream),
                                 state.running().stream()
-                                        .filter(job -> job.getRestore().getSourceUrl().isEmpty())
+                                        .filter(job ->
+                                                job.getRestore().getSourceUrl().isEmpty())
                                         .map(StoredBackupJob::getManifest))
                         .flatMap(manifests -> manifests)
                         .map(BackupManifest::getContents)
@@ -174,7 +180,8 @@ final class ObjectSweep {
     /** @param previous the descriptions of the previous backup, which idle partitions share; replaced by this one's */
     private CompletableFuture<List<Void>> subtract(
             Set<String> batch, StoredObject backup, Predicate<String> isAffected, Set<StoredObject> previous) {
-        Consumer<StoredObject> keep = object -> StoredObjects.copies(object).forEach(copy -> batch.remove(copy.getKey()));
+        Consumer<StoredObject> keep =
+                object -> StoredObjects.copies(object).forEach(copy -> batch.remove(copy.getKey()));
         return call(store -> StoredObjects.read(store, backup, BackupContents.parser()))
                 .thenCompose(contents -> {
                     List<StoredObject> descriptions = new ArrayList<>();

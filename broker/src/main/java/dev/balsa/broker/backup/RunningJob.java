@@ -109,7 +109,10 @@ public final class RunningJob {
     /** Ends the job as complete or, if it has recorded losses, as partial. */
     public CompletableFuture<Void> complete(ControllerCommand... commands) {
         boolean isPartial = stored().getJob().getTotalLost() > 0;
-        return end(isPartial ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE, "", commands);
+        return end(
+                isPartial ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE,
+                "",
+                commands);
     }
 
     /** @param error the cause and a remedy */

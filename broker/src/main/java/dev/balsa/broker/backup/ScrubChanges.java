@@ -28,7 +28,7 @@ final class ScrubChanges {
     /** @param rejected receives the keys that there is no room for */
     static ScrubState.Builder addSuspects(ScrubState.Builder scrub, List<String> keys, List<String> rejected) {
         Set<String> known = new HashSet<>(scrub.getSuspectsList());
- scrub.getDamageList().forEach(damage -> known.add(damage.getKey()));
+        scrub.getDamageList().forEach(damage -> known.add(damage.getKey()));
         for (String key : keys) {
             if (ObjectStore.isKey(key) && known.add(key)) {
                 if (scrub.getSuspectsCount() < MAX_SUSPECTS) {
@@ -43,9 +43,12 @@ final class ScrubChanges {
 
     /** Returns the objects that a check has to download, whatever their size. */
     static Set<String> keys(ScrubStateOrBuilder scrub) {
-        return Stream.concat(scrub.getSuspectsList().stream(), scrub.getDamageList().stream().map(ObjectDamage::getKey))
+        return Stream.concat(
+                        scrub.getSuspectsList().stream(),
+                        scrub.getDamageList().stream().map(ObjectDamage::getKey))
                 // An index can be rebuilt only from an intact segment.
-                .flatMap(key -> Stream.concat(Stream.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey).stream()))
+                .flatMap(key -> Stream.concat(
+                        Stream.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey).stream()))
                 .collect(Collectors.toSet());
     }
 
@@ -63,12 +66,13 @@ final class ScrubChanges {
         before.getDamageList().stream()
                 .filter(damage -> wasSkipped.test(damage.getKey()))
                 .forEach(damage -> found.putIfAbsent(damage.getKey(), damage));
-        List<ObjectDamage> sorted = (found.size() > MAX_DAMAGE ? joinMissing(found.values()) : found.values()).stream()
-                .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
-                        .thenComparingLong(ObjectDamage::getLastSequence)
-                        .reversed()
-                        .thenComparing(ObjectDamage::getKey))
-                .toList();
+        List<ObjectDamage> sorted = (found.size() > MAX_DAMAGE ? joinMissing(found.values()) : found.values())
+                .stream()
+                        .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
+                                .thenComparingLong(ObjectDamage::getLastSequence)
+                                .reversed()
+                                .thenComparing(ObjectDamage::getKey))
+                        .toList();
         ObjectDamage.Builder overflow = check.overflow().toBuilder();
         sorted.stream().skip(MAX_DAMAGE).forEach(damage -> merge(overflow, damage));
         if (overflow.getNeedsReading()) {

@@ -62,14 +62,18 @@ public record SegmentRebuild(ObjectStore store) {
     /** Returns the chunks with entries of the segment, by their end. A damaged backup contributes none. */
     private NavigableMap<Long, NeededObject> chunks(String key, ScannedSegment.Outline outline) throws IOException {
         NavigableMap<Long, NeededObject> chunks = new TreeMap<>();
-        List<String> manifests = StoredObjects.manifestKeys(store, ObjectKeys.ofOwner(key).clusterId() + "/").reversed();
+        List<String> manifests = StoredObjects.manifestKeys(
+                        store, ObjectKeys.ofOwner(key).clusterId() + "/")
+                .reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_BACKUPS))) {
             try {
                 BackupContents contents = StoredObjects.read(
                         store, StoredObjects.readManifest(store, manifest).getContents(), BackupContents.parser());
                 NeededObject description = NeededObject.descriptions(contents).get(ObjectKeys.partitionOf(key));
                 if (description != null) {
-                    NeededObject.ofPartition("", StoredObjects.read(store, description.object(), PartitionBackup.parser())).stream()
+                    NeededObject.ofPartition(
+                                    "", StoredObjects.read(store, description.object(), PartitionBackup.parser()))
+                            .stream()
                             .filter(one -> one.role() == NeededObject.Role.ENTRIES
                                     && one.chunk().getEnd() > outline.firstIndex()
                                     && one.chunk().getStart() <= outline.lastIndex())

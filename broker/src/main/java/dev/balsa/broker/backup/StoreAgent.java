@@ -32,15 +32,22 @@ import java.util.concurrent.TimeUnit;
 
 /** One broker's part in checking and repairing the object store. Thread-safe and non-blocking. */
 public record StoreAgent(
-        ObjectStorage objects, Replicas replicas, LogDirectories logs, Controller controller, ControlThread thread, MonotonicClock clock) {
+        ObjectStorage objects,
+        Replicas replicas,
+        LogDirectories logs,
+        Controller controller,
+        ControlThread thread,
+        MonotonicClock clock) {
     private static final int PAGE_SEGMENTS = 5_000;
     private static final long TIMEOUT_MS = 3_000;
 
     public CompletableFuture<FindObjectResponse> find(StoredObject object) {
-        return onStore(ObjectStorage.Pool.CONTROL, store -> FindObjectResponse.newBuilder()
-                .setFound(store.head(object.getKey()).equals(OptionalLong.of(object.getSizeBytes())))
-                .setStoreUrl(objects.url())
-                .build());
+        return onStore(
+                ObjectStorage.Pool.CONTROL,
+                store -> FindObjectResponse.newBuilder()
+                        .setFound(store.head(object.getKey()).equals(OptionalLong.of(object.getSizeBytes())))
+                        .setStoreUrl(objects.url())
+                        .build());
     }
 
     public CompletableFuture<ListRemoteSegmentsResponse> listSegments(RaftGroupId group, long fromOffset) {
@@ -70,7 +77,9 @@ public record StoreAgent(
         PartitionReplica replica = replicas.find(group);
         PartitionLog log = logs.log(group);
         StoredObject object = request.getObject();
-        if (replica == null || log == null || !ObjectKeys.ofOwner(object.getKey()).equals(objects.keys())) {
+        if (replica == null
+                || log == null
+                || !ObjectKeys.ofOwner(object.getKey()).equals(objects.keys())) {
             return CompletableFuture.completedFuture(false);
         }
         if (request.hasReplacedEndOffset()) {
@@ -79,9 +88,10 @@ public record StoreAgent(
         }
         return onStore(ObjectStorage.Pool.BACKUP, store -> {
             if (request.hasSegmentEndOffset()) {
- return request.getSegmentEndOffset() > log.startOffset() && new SegmentUploader(log, store, objects.keys())
-                        .replace(object, request.getSegmentEndOffset())
-                        .isPresent();
+                return request.getSegmentEndOffset() > log.startOffset()
+                        && new SegmentUploader(log, store, objects.keys())
+                                .replace(object, request.getSegmentEndOffset())
+                                .isPresent();
             }
             byte[] content = request.hasEntries()
                     ? LocalChunks.entries(log, request.getEntries(), object.getSizeBytes())
@@ -105,6 +115,7 @@ public record StoreAgent(
     }
 
     private <T> CompletableFuture<T> onStore(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
-        return objects.submit(pool, task).exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)));
+        return objects.submit(pool, task)
+                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)));
     }
 }

@@ -47,7 +47,8 @@ final class StoreCheck implements StoreWalk.Visitor {
      * @param isWanted ends the check once it is false
      * @param onChecked gets the bytes that the check of an object has downloaded
      */
-    record Scope(Predicate<String> partitions, Predicate<String> reads, BooleanSupplier isWanted, LongConsumer onChecked) {}
+    record Scope(
+            Predicate<String> partitions, Predicate<String> reads, BooleanSupplier isWanted, LongConsumer onChecked) {}
 
     private final BackupDependencies broker;
     private final Scope scope;
@@ -56,7 +57,7 @@ final class StoreCheck implements StoreWalk.Visitor {
     private final Map<String, ObjectDamage.Builder> findings = new LinkedHashMap<>();
     private final Set<String> damagedPartitions = new HashSet<>();
     private final Set<String> surviving = new HashSet<>();
- private final Set<String> unwanted = new HashSet<>();
+    private final Set<String> unwanted = new HashSet<>();
     private final ObjectDamage.Builder overflow = ObjectDamage.newBuilder();
     private long candidateSequence;
     private long repaired;
@@ -135,10 +136,11 @@ final class StoreCheck implements StoreWalk.Visitor {
         }
         return listed(fresh).thenCompose(present -> {
             fresh.removeIf(needed -> !scope.reads.test(needed.key())
-                    && present.contains(new ObjectStore.Listed(needed.key(), needed.object().getSizeBytes())));
+                    && present.contains(
+                            new ObjectStore.Listed(needed.key(), needed.object().getSizeBytes())));
             // An index is rebuilt from its segment, so that is repaired first.
-            Map<Boolean, List<NeededObject>> isIndex =
-                    fresh.stream().collect(Collectors.partitioningBy(needed -> needed.role() == NeededObject.Role.INDEX));
+            Map<Boolean, List<NeededObject>> isIndex = fresh.stream()
+                    .collect(Collectors.partitioningBy(needed -> needed.role() == NeededObject.Role.INDEX));
             return check(sequence, isIndex.getOrDefault(false, List.of()))
                     .thenCompose(_ -> check(sequence, isIndex.getOrDefault(true, List.of())));
         });
@@ -158,7 +160,9 @@ final class StoreCheck implements StoreWalk.Visitor {
                 .exceptionally(_ -> ObjectRepair.Outcome.SURVIVES);
         return broker.thread()
                 .inBatches(
-                        NeededObject.ofCluster(StoredObjects.describe(key, content)).copies().toList(),
+                        NeededObject.ofCluster(StoredObjects.describe(key, content))
+                                .copies()
+                                .toList(),
                         1,
                         needed -> check(manifest.getSequence(), needed, upload));
     }
@@ -166,7 +170,8 @@ final class StoreCheck implements StoreWalk.Visitor {
     /** A listing may omit objects, so it only spares the requests for those that it has. */
     private CompletableFuture<Set<ObjectStore.Listed>> listed(List<NeededObject> objects) {
         List<String> keys = objects.stream()
-                .filter(needed -> needed.role() == NeededObject.Role.SEGMENT || needed.role() == NeededObject.Role.INDEX)
+                .filter(needed ->
+                        needed.role() == NeededObject.Role.SEGMENT || needed.role() == NeededObject.Role.INDEX)
                 .map(NeededObject::key)
                 .filter(scope.reads.negate())
                 .toList();
@@ -182,21 +187,25 @@ final class StoreCheck implements StoreWalk.Visitor {
     }
 
     private CompletableFuture<Void> check(
-            long sequence, NeededObject needed, Function<NeededObject, CompletableFuture<ObjectRepair.Outcome>> remedy) {
+            long sequence,
+            NeededObject needed,
+            Function<NeededObject, CompletableFuture<ObjectRepair.Outcome>> remedy) {
         if (!scope.isWanted.getAsBoolean()) {
             return Futures.failed(Failures.noLeader("this broker no longer checks the object store"));
         }
         boolean reads = scope.reads.test(needed.key()) || needed.role() == NeededObject.Role.METADATA;
-        return broker.store(ObjectStorage.Pool.SCRUB, store -> inspect(store, needed, reads)).thenCompose(damage -> {
-            scope.onChecked.accept(reads ? needed.object().getSizeBytes() : 0);
-            return damage.isEmpty()
-                    ? CompletableFuture.completedFuture(null)
-                    : isNeeded(sequence, needed)
-                            .thenCompose(isNeeded -> isNeeded
-                                    ? remedy.apply(needed)
-                                            .thenAccept(outcome -> onOutcome(sequence, needed, damage.get(), outcome))
-                                    : CompletableFuture.completedFuture(null));
-        });
+        return broker.store(ObjectStorage.Pool.SCRUB, store -> inspect(store, needed, reads))
+                .thenCompose(damage -> {
+                    scope.onChecked.accept(reads ? needed.object().getSizeBytes() : 0);
+                    return damage.isEmpty()
+                            ? CompletableFuture.completedFuture(null)
+                            : isNeeded(sequence, needed)
+                                    .thenCompose(isNeeded -> isNeeded
+                                            ? remedy.apply(needed)
+                                                    .thenAccept(outcome ->
+                                                            onOutcome(sequence, needed, damage.get(), outcome))
+                                            : CompletableFuture.completedFuture(null));
+                });
     }
 
     /** Reads a corrupt object twice, since the fault may have been in the response. Blocks. */
@@ -238,7 +247,8 @@ final class StoreCheck implements StoreWalk.Visitor {
         });
     }
 
-    private void onOutcome(long sequence, NeededObject needed, ObjectDamage.Builder damage, ObjectRepair.Outcome outcome) {
+    private void onOutcome(
+            long sequence, NeededObject needed, ObjectDamage.Builder damage, ObjectRepair.Outcome outcome) {
         if (outcome == ObjectRepair.Outcome.REPAIRED) {
             LOG.warn("Uploaded an object again from an intact copy, because {}", damage.getProblem());
             repaired++;
@@ -247,17 +257,20 @@ final class StoreCheck implements StoreWalk.Visitor {
         }
         if (outcome == ObjectRepair.Outcome.SURVIVES) {
             if (surviving.size() >= MAX_FINDINGS / 2) {
- return;
- }
- surviving.add(needed.key());
+                return;
+            }
+            surviving.add(needed.key());
         } else if (needed.role() == NeededObject.Role.INDEX) {
             // Only a damaged segment has no index, and that is the finding.
-            String logKey = ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey();
+            String logKey =
+                    ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey();
             if (!findings.containsKey(logKey) && findings.size() < MAX_FINDINGS) {
                 broker.objects().suspect(logKey);
             }
             return;
-        } else if (ObjectKeys.otherCopy(needed.key()).filter(needed.key()::startsWith).isPresent()) {
+        } else if (ObjectKeys.otherCopy(needed.key())
+                .filter(needed.key()::startsWith)
+                .isPresent()) {
             // Both copies are lost, and the first one is the finding.
             return;
         } else {
@@ -268,7 +281,11 @@ final class StoreCheck implements StoreWalk.Visitor {
             findings.put(needed.key(), damage);
         } else {
             // It is not remembered, so any older backup may share it.
-            ScrubChanges.merge(overflow, damage.setFirstSequence(1).setLastSequence(sequence == StoreWalk.TOPICS ? newestSequence() : sequence).build());
+            ScrubChanges.merge(
+                    overflow,
+                    damage.setFirstSequence(1)
+                            .setLastSequence(sequence == StoreWalk.TOPICS ? newestSequence() : sequence)
+                            .build());
         }
     }
 

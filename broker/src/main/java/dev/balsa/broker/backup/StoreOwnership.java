@@ -47,10 +47,13 @@ record StoreOwnership(BackupDependencies broker) {
 
     /** Like {@link #requireOwner}, but also fails during a probation or a move of the store. Returns linearizably read metadata. */
     CompletableFuture<MetadataImage> requireMayDelete() {
-        return check().thenCompose(checked -> checked.image().isStoreFrozen() ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE)) : isOnProbation(checked.image()) ? Futures.failed(
-                        Failures.noLeader(
-                                "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
-                : CompletableFuture.completedFuture(checked.image()));
+        return check().thenCompose(checked -> checked.image().isStoreFrozen()
+                ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
+                : isOnProbation(checked.image())
+                        ? Futures.failed(
+                                Failures.noLeader(
+                                        "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
+                        : CompletableFuture.completedFuture(checked.image()));
     }
 
     /** Advances only from a claim that is in the store, so a cluster that cannot write does not overtake another. */

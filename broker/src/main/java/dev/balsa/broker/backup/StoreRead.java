@@ -145,6 +145,10 @@ final class StoreRead implements StoreWalk.Visitor {
     }
 
     static ScrubCursor position(long sequence, String partition, String key) {
-        return ScrubCursor.newBuilder().setSequence(sequence).setPartition(partition).setKey(key).build();
+        return ScrubCursor.newBuilder()
+                .setSequence(sequence)
+                .setPartition(partition)
+                .setKey(key)
+                .build();
     }
 }

@@ -195,7 +195,8 @@ public final class StoreScrubber {
         var scope = new StoreCheck.Scope(
                 _ -> true,
                 _ -> true,
-                () -> term == startTerm && isCurrent.test(broker.metadata().image().backups().scrub()),
+                () -> term == startTerm
+                        && isCurrent.test(broker.metadata().image().backups().scrub()),
                 reads::onChecked);
         var pass = new StoreRead(broker, suspects, scope, start, cursor -> commit.apply(now -> now.setCursor(cursor)));
         read = pass;
@@ -203,15 +204,16 @@ public final class StoreScrubber {
         CompletableFuture<Void> begun = scrub.hasCursor()
                 ? CompletableFuture.completedFuture(null)
                 : commit.apply(now -> now.setCursor(first).setOverflowPredatesRead(true));
-        return begun.thenCompose(_ -> pass.run()).thenCompose(_ -> commit.apply(now -> {
-            if (now.getOverflowPredatesRead() && now.hasOverflow()) {
-                // All that is left to know about it shows without downloads.
-                now.getOverflowBuilder().clearNeedsReading();
-            }
-            return now.clearCursor()
-                    .clearReadRequested()
-                    .setReadAtMs(broker.clusterClock().now().estimateMs());
-        }));
+        return begun.thenCompose(_ -> pass.run())
+                .thenCompose(_ -> commit.apply(now -> {
+                    if (now.getOverflowPredatesRead() && now.hasOverflow()) {
+                        // All that is left to know about it shows without downloads.
+                        now.getOverflowBuilder().clearNeedsReading();
+                    }
+                    return now.clearCursor()
+                            .clearReadRequested()
+                            .setReadAtMs(broker.clusterClock().now().estimateMs());
+                }));
     }
 
     private void checkIfDue(BackupState state) {
@@ -221,7 +223,8 @@ public final class StoreScrubber {
         if (!hasFindings || checkedSuspects.size() > MAX_CHECKED_SUSPECTS) {
             checkedSuspects.clear();
         }
-        boolean isRecheckDue = hasFindings && (hasPassed(recheckDueNanos) || !state.backups().equals(checkedBackups));
+        boolean isRecheckDue =
+                hasFindings && (hasPassed(recheckDueNanos) || !state.backups().equals(checkedBackups));
         boolean isComplete = isRequested || hasPassed(checkDueNanos) || (isRecheckDue && scrub.hasOverflow());
         if (isComplete || isRecheckDue || !checkedSuspects.containsAll(scrub.getSuspectsList())) {
             checkedBackups = state.backups();
@@ -256,7 +259,8 @@ public final class StoreScrubber {
                 .thenCompose(_ -> {
                     logNewFindings(check, before);
                     if (!check.unlisted().isEmpty()) {
-                        return Futures.failed(check.unlisted().values().iterator().next());
+                        return Futures.failed(
+                                check.unlisted().values().iterator().next());
                     }
                     checkedSuspects.addAll(before.getSuspectsList());
                     long tookMs = broker.millisSince(startNanos);
@@ -281,7 +285,8 @@ public final class StoreScrubber {
         BackupState state = broker.metadata().image().backups();
         return state.withScrub(change).revision() == state.revision()
                 ? CompletableFuture.completedFuture(null)
-                : broker.submit(new ControllerCommand.ChangeBackups(image -> image.backups().withScrub(change)));
+                : broker.submit(new ControllerCommand.ChangeBackups(
+                        image -> image.backups().withScrub(change)));
     }
 
     /** Nothing waits for longer than the scrub's interval. */

@@ -74,9 +74,13 @@ final class StoreWalk {
                 .sorted()
                 .toList();
         visitedTopics.addAll(partitions);
-        return broker.thread().inBatches(partitions, width, partition -> !visitor.wants(TOPICS, partition)
-                ? CompletableFuture.completedFuture(null)
-                : listTopic(partition).thenCompose(objects -> visit(TOPICS, objects, Set.of())));
+        return broker.thread()
+                .inBatches(
+                        partitions,
+                        width,
+                        partition -> !visitor.wants(TOPICS, partition)
+                                ? CompletableFuture.completedFuture(null)
+                                : listTopic(partition).thenCompose(objects -> visit(TOPICS, objects, Set.of())));
     }
 
     /** @param newestFirst of this cluster */
@@ -87,7 +91,8 @@ final class StoreWalk {
     /** Treats the objects of a backup as visited. */
     CompletableFuture<?> skip(BackupManifest manifest) {
         return contents(manifest)
-                .thenAccept(contents -> previous = contents.map(NeededObject::descriptions).orElseGet(TreeMap::new));
+                .thenAccept(contents ->
+                        previous = contents.map(NeededObject::descriptions).orElseGet(TreeMap::new));
     }
 
     private CompletableFuture<List<NeededObject>> listTopic(String partition) {
@@ -145,12 +150,14 @@ final class StoreWalk {
     }
 
     private CompletableFuture<Void> visit(long sequence, List<NeededObject> objects, Set<String> shared) {
-        return visitor.visit(sequence, objects.stream().flatMap(NeededObject::copies).toList(), shared)
+        return visitor.visit(
+                        sequence, objects.stream().flatMap(NeededObject::copies).toList(), shared)
                 .thenAccept(_ -> {});
     }
 
     private CompletableFuture<Optional<BackupContents>> contents(BackupManifest manifest) {
-        return broker.store(ObjectStorage.Pool.SCRUB, store -> read(store, manifest.getContents(), BackupContents.parser()));
+        return broker.store(
+                ObjectStorage.Pool.SCRUB, store -> read(store, manifest.getContents(), BackupContents.parser()));
     }
 
     /** Includes the description, and nothing else if that is damaged. */
@@ -174,7 +181,9 @@ final class StoreWalk {
             for (StoredObject copy : StoredObjects.copies(object)) {
                 if (!e.isDamage() || StoredObjects.isIntact(store, copy)) {
                     throw new ObjectStoreException(
-                            e.isDamage() ? ObjectStoreException.Kind.UNAVAILABLE : e.kind(), String.valueOf(e.getMessage()), e);
+                            e.isDamage() ? ObjectStoreException.Kind.UNAVAILABLE : e.kind(),
+                            String.valueOf(e.getMessage()),
+                            e);
                 }
             }
             return Optional.empty();

@@ -21,7 +21,8 @@ public final class Suspects {
 
     /** Ignores the objects of other clusters, and any beyond a limit, which the next scrub finds anyway. */
     public synchronized void add(String key) {
-        if (keys.size() < MAX_KEYS && ObjectKeys.ofOwner(key).equals(broker.objects().keys())) {
+        if (keys.size() < MAX_KEYS
+                && ObjectKeys.ofOwner(key).equals(broker.objects().keys())) {
             keys.add(key);
         }
     }

@@ -86,8 +86,11 @@ final class UnlistedObjects {
     /** After a forced recovery, a follower can list segments that its leader does not, and have no other copy. */
     private CompletableFuture<Void> confirm(PartitionAssignment partition, Set<String> unlisted) {
         return broker.thread()
-                .inBatches(partition.partition().allBrokers(), 1, id -> ListedSegments.of(broker, partition, id)
-                        .thenAccept(listed -> unlisted.removeAll(listed.keys())))
+                .inBatches(
+                        partition.partition().allBrokers(),
+                        1,
+                        id -> ListedSegments.of(broker, partition, id)
+                                .thenAccept(listed -> unlisted.removeAll(listed.keys())))
                 .handle((_, thrown) -> thrown == null && found.addAll(unlisted))
                 .thenAccept(_ -> {});
     }

@@ -37,7 +37,7 @@ final class VerificationPage {
 
     private final MonotonicClock clock;
     private final VerifyBackupResponse.Builder response = VerifyBackupResponse.newBuilder();
-    
+
     private final CRC32C checksum;
 
     /** 0 for the metadata and the coordinators, followed by one for each partition. */
@@ -73,8 +73,12 @@ final class VerificationPage {
             BackupContents contents = StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
             verify(
                     store,
-                    NeededObject.ofCluster(manifest, contents).stream().map(NeededObject::object).toList(),
-                    contents.getTopicsList().stream().flatMap(topic -> topic.getPartitionsList().stream()).toList());
+                    NeededObject.ofCluster(manifest, contents).stream()
+                            .map(NeededObject::object)
+                            .toList(),
+                    contents.getTopicsList().stream()
+                            .flatMap(topic -> topic.getPartitionsList().stream())
+                            .toList());
         } catch (ObjectStoreException e) {
             response.addProblems(BackupCatalog.problem(key, e));
         }
@@ -87,7 +91,8 @@ final class VerificationPage {
         List<StoredObject> copies = StoredObjects.copies(expected);
         for (StoredObject copy : copies) {
             StoredObjects.damage(store, copy, /* reads= */ true)
-                    .ifPresent(problem -> problems.add(ObjectProblem.newBuilder().setKey(copy.getKey()).setProblem(problem)));
+                    .ifPresent(problem -> problems.add(
+                            ObjectProblem.newBuilder().setKey(copy.getKey()).setProblem(problem)));
         }
         if (!problems.isEmpty()) {
             response.addProblems(problems.getFirst().setRecoverable(problems.size() < copies.size()));
@@ -162,7 +167,8 @@ final class VerificationPage {
     }
 
     private void report(StoredObject found, ObjectStoreException e) throws ObjectStoreException {
-        response.addProblems(BackupCatalog.problem(found.getKey(), e).setRecoverable(found.getKey().endsWith(".idx")));
+        response.addProblems(BackupCatalog.problem(found.getKey(), e)
+                .setRecoverable(found.getKey().endsWith(".idx")));
     }
 
     /** {@link CRC32C} cannot be seeded, so this runs it backwards to find the four bytes that have the value. */

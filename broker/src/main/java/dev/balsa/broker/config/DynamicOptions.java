@@ -67,7 +67,9 @@ public final class DynamicOptions {
                     List.of(
                             BACKUP_INTERVAL_MS,
                             BACKUP_KEEP,
-                            STORE_TAKEOVER, STORE_FROZEN, throttle(LEADER_THROTTLE),
+                            STORE_TAKEOVER,
+                            STORE_FROZEN,
+                            throttle(LEADER_THROTTLE),
                             throttle(FOLLOWER_THROTTLE),
                             groupDefault(GroupOptions.SESSION_TIMEOUT_MS),
                             groupDefault(GroupOptions.HEARTBEAT_INTERVAL_MS)),

@@ -62,7 +62,7 @@ final class ConfigControl {
                     new CommandResult.ClusterChanged());
         }
         checkLags(before, after);
- checkLevels(image, after);
+        checkLevels(image, after);
         checkLengths(after, topic.partitions().size());
         String minInSync = TopicOption.MIN_INSYNC_REPLICAS.key();
         if (!Objects.equals(before.get(minInSync), after.get(minInSync))) {
@@ -79,7 +79,7 @@ final class ConfigControl {
         SortedMap<String, String> checked =
                 apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
         checkLags(Map.of(), checked);
- checkLevels(image, checked);
+        checkLevels(image, checked);
         return checked;
     }
 
@@ -162,18 +162,19 @@ final class ConfigControl {
     }
 
     /** An existing conflict does not block unrelated changes. */
- private static void checkLags(Map<String, String> before, Map<String, String> configs) throws FailureException {
+    private static void checkLags(Map<String, String> before, Map<String, String> configs) throws FailureException {
         long minLagMs = number(configs, TopicOption.MIN_COMPACTION_LAG_MS);
         long maxLagMs = number(configs, TopicOption.MAX_COMPACTION_LAG_MS);
-        boolean isChanged = minLagMs != number(before, TopicOption.MIN_COMPACTION_LAG_MS) || maxLagMs != number(before, TopicOption.MAX_COMPACTION_LAG_MS);
- if (isChanged && minLagMs > maxLagMs) {
+        boolean isChanged = minLagMs != number(before, TopicOption.MIN_COMPACTION_LAG_MS)
+                || maxLagMs != number(before, TopicOption.MAX_COMPACTION_LAG_MS);
+        if (isChanged && minLagMs > maxLagMs) {
             throw invalid("min.compaction.lag.ms (" + minLagMs + ") must not exceed max.compaction.lag.ms (" + maxLagMs
                     + ")");
- }
- }
+        }
+    }
 
- private static void checkLevels(MetadataImage image, Map<String, String> configs) throws FailureException {
- for (TopicOption option : TopicOption.values()) {
+    private static void checkLevels(MetadataImage image, Map<String, String> configs) throws FailureException {
+        for (TopicOption option : TopicOption.values()) {
             if (!isBaseline(option, configs)) {
                 FeatureControl.checkLevel(
                         "this value of " + option.key(), FeatureLevel.KAFKA_ADMINISTRATION, image.featureLevel());

@@ -64,10 +64,13 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         return switch (request) {
             case RestoreRequest.CreateTopics create -> createTopics(create);
             case RestoreRequest.AddSettings add ->
-                add.settings().stream().flatMap(new RestoredSettings(image)::add).toList();
+                add.settings().stream()
+                        .flatMap(new RestoredSettings(image)::add)
+                        .toList();
             case RestoreRequest.ResetProducers(long next) ->
                 Stream.concat(
-                                deleteInternal(TopicName.TRANSACTIONS), Stream.of(new MetadataRecord.ProducerIdsAllocated(
+                                deleteInternal(TopicName.TRANSACTIONS),
+                                Stream.of(new MetadataRecord.ProducerIdsAllocated(
                                         Math.max(next + SKIPPED_PRODUCER_IDS, image.nextProducerId()),
                                         /* count= */ 1,
                                         /* brokerId= */ -1)))
@@ -79,9 +82,14 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             case RestoreRequest.Finish() ->
                 image.backups().runningRestore().stream().flatMap(this::keep).toList();
             case RestoreRequest.RollBack() ->
-                image.backups().runningRestore().stream().flatMap(this::rollBack).toList();
+                image.backups().runningRestore().stream()
+                        .flatMap(this::rollBack)
+                        .toList();
             case RestoreRequest.RemoveSettings() ->
-                image.backups().rollingBack().map(new RestoredSettings(image)::remove).orElse(List.of());
+                image.backups()
+                        .rollingBack()
+                        .map(new RestoredSettings(image)::remove)
+                        .orElse(List.of());
         };
     }
 
@@ -93,13 +101,16 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
     private Stream<MetadataRecord> rollBack(StoredBackupJob job) {
         if (job.getFencedDirectories() != image.fenced().size()) {
             // A forced recovery may have lost the job's completion, after which clients wrote to the topics.
- return keep(job);
+            return keep(job);
         }
         boolean hasImported = job.getRestore().getTopic().isEmpty()
                 && job.getRestoreStepValue() >= RestoreStep.RESTORE_STEP_COORDINATORS_VALUE;
         return Stream.of(
                         forRestored(MetadataRecord.TopicDeleted::new),
-                        TopicName.INTERNAL.stream().sorted().filter(_ -> hasImported).flatMap(this::deleteInternal),
+                        TopicName.INTERNAL.stream()
+                                .sorted()
+                                .filter(_ -> hasImported)
+                                .flatMap(this::deleteInternal),
                         new RestoredSettings(image).remove(job).stream())
                 .flatMap(records -> records);
     }
@@ -119,8 +130,6 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         TopicImage topic = image.topic(name);
         return topic == null ? Stream.empty() : Stream.of(new MetadataRecord.TopicDeleted(topic.id()));
     }
-
-    
 
     private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
         List<MetadataRecord> records = new ArrayList<>();
@@ -170,7 +179,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         }
         configs.putAll(topic.configs());
         Map<String, String> original = Map.copyOf(configs);
-        
+
         SortedMap<String, String> checked;
         try {
             checked = ConfigControl.ofRestoredTopic(image, topic.name(), original, topic.overrides());

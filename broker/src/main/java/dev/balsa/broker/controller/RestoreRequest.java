@@ -39,7 +39,8 @@ public sealed interface RestoreRequest {
         }
 
         public boolean isTiered() {
-            return Boolean.parseBoolean(option(TopicOption.REMOTE_STORAGE_ENABLE).strip());
+            return Boolean.parseBoolean(
+                    option(TopicOption.REMOTE_STORAGE_ENABLE).strip());
         }
     }
 

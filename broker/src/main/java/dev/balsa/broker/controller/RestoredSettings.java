@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -99,11 +99,13 @@ public record RestoredSettings(MetadataImage image) {
         List<MetadataRecord> removals = image.security().entries().values().stream()
                 .filter(entry -> added.contains(hash(entry)))
                 // No ACL that allows something is left without those that limit it.
-                .sorted(Comparator.comparing(entry -> entry instanceof Acl acl && acl.permission() == AclPermission.DENY))
+                .sorted(Comparator.comparing(
+                        entry -> entry instanceof Acl acl && acl.permission() == AclPermission.DENY))
                 .<MetadataRecord>map(entry -> new MetadataRecord.SecurityChanged(entry, true))
                 .toList();
         SecurityImage after = new ImageBuilder(image).applyAll(removals).image().security();
-        boolean wasBootstrapped = after.entries().values().stream().anyMatch(SecurityEntry.Bootstrapped.class::isInstance);
+        boolean wasBootstrapped =
+                after.entries().values().stream().anyMatch(SecurityEntry.Bootstrapped.class::isInstance);
         return wasBootstrapped && hasAdministrator(image.security()) && !hasAdministrator(after) ? List.of() : removals;
     }
 

@@ -76,7 +76,10 @@ public record BackupState(
 
     /** The failed restore whose users, ACLs, quotas and options are still being removed. */
     public Optional<StoredBackupJob> rollingBack() {
-        return jobs.stream().limit(1).filter(job -> running().isEmpty() && job.getAddedSettingsCount() > 0).findFirst();
+        return jobs.stream()
+                .limit(1)
+                .filter(job -> running().isEmpty() && job.getAddedSettingsCount() > 0)
+                .findFirst();
     }
 
     /** Whether a running restore creates, or has created, this topic. That of a whole cluster covers every name. */
@@ -223,7 +226,8 @@ public record BackupState(
     }
 
     private BackupState with(UnaryOperator<BackupsChanged.Builder> change) {
-        return of(change.apply(toMessage().toBuilder()).setRevision(revision + 1).build());
+        return of(
+                change.apply(toMessage().toBuilder()).setRevision(revision + 1).build());
     }
 
     static BackupState of(BackupsChanged message) {

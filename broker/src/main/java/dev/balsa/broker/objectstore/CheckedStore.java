@@ -45,7 +45,7 @@ record CheckedStore(ObjectStore store, Check check, Check beforeWrite) implement
     public void copy(String fromKey, String toKey) throws IOException {
         beforeWrite.run();
         try {
- store.copy(fromKey, toKey);
+            store.copy(fromKey, toKey);
         } catch (ObjectStoreException e) {
             throw checked(e);
         }

@@ -55,7 +55,7 @@ public record ObjectKeys(String clusterId) {
     /** Returns the keys of the cluster that owns a manifest or any other object. */
     public static ObjectKeys ofOwner(String key) {
         String[] parts = key.split("/", 3);
- return new ObjectKeys(parts.length == 3 ? parts[1] : "");
+        return new ObjectKeys(parts.length == 3 ? parts[1] : "");
     }
 
     /** Returns {@code <topic id>/<partition>}, or an empty string if the object belongs to no partition. */
@@ -80,8 +80,6 @@ public record ObjectKeys(String clusterId) {
     public static String backupId(String manifestKey) {
         return manifestKey.substring(manifestKey.lastIndexOf('/') + 1, manifestKey.lastIndexOf('.'));
     }
-
-    
 
     public String manifest(String backupId) {
         return MANIFESTS + clusterId + "/" + backupId + ".manifest";
@@ -137,8 +135,11 @@ public record ObjectKeys(String clusterId) {
     private String segment(UUID topicId, int partition, RemoteSegment segment) {
         return String.format(
                 Locale.ROOT,
-                "%s%020d-%020d-%08x%s", partition(topicId, partition),
+                "%s%020d-%020d-%08x%s",
+                partition(topicId, partition),
                 segment.extent().baseOffset(),
-                segment.extent().nextOffset(), segment.logChecksum(), segment.uploadId() == 0 ? "" : "-" + HexFormat.of().toHexDigits(segment.uploadId()));
+                segment.extent().nextOffset(),
+                segment.logChecksum(),
+                segment.uploadId() == 0 ? "" : "-" + HexFormat.of().toHexDigits(segment.uploadId()));
     }
 }

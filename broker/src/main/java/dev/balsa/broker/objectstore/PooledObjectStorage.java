@@ -38,7 +38,9 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
 
     /** @param timer runs an action after a delay in nanoseconds */
     public PooledObjectStorage(
-            ObjectStore store, SourceStores sources, String url,
+            ObjectStore store,
+            SourceStores sources,
+            String url,
             ObjectKeys keys,
             Duration timeout,
             Workers workers,
@@ -46,7 +48,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
             ObjLongConsumer<Runnable> timer) {
         this.store = store;
         this.sources = sources;
- this.url = url;
+        this.url = url;
         this.keys = keys;
         this.timeout = timeout;
         this.nanoTime = nanoTime;
@@ -117,6 +119,6 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
     public void close() {
         pools.values().forEach(StorePool::close);
         store.close();
- sources.close();
+        sources.close();
     }
 }

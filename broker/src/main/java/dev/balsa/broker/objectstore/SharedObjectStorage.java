@@ -72,7 +72,9 @@ public final class SharedObjectStorage implements ObjectStorage {
     public SharedObjectStorage(
             ObjectStorage storage,
             int nodeId,
-            Supplier<Expected> metadata, BooleanSupplier isFrozen, LongSupplier nanoTime,
+            Supplier<Expected> metadata,
+            BooleanSupplier isFrozen,
+            LongSupplier nanoTime,
             ObjLongConsumer<Runnable> timer) {
         this.storage = storage;
         this.nodeId = nodeId;
@@ -181,7 +183,8 @@ public final class SharedObjectStorage implements ObjectStorage {
     }
 
     private CompletableFuture<Void> requireFound(StoreWitnesses others, int node, StoredObject object) {
-        return others.find().apply(node, object)
+        return others.find()
+                .apply(node, object)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(
                         StorePool.unavailable("node " + node + " has not confirmed that it sees the same object store: "
                                 + ObjectStoreFailures.of(error).message())))

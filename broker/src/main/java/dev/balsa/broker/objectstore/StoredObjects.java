@@ -22,9 +22,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -43,7 +43,6 @@ public final class StoredObjects {
     public static final int MAX_BYTES = 256 << 20;
 
     private static final int MAX_MANIFEST_BYTES = 16 << 20;
-    
 
     private static final int MAX_ATTEMPTS = 3;
 
@@ -266,7 +265,9 @@ public final class StoredObjects {
         list(store, ObjectKeys.MANIFESTS + folder).forEach(object -> keys.add(object.key()));
         list(store, ObjectKeys.MANIFEST_COPIES + folder)
                 .forEach(object -> ObjectKeys.otherCopy(object.key()).ifPresent(keys::add));
-        return keys.stream().filter(key -> key.matches("[^/]+/[^/]+/[^/]+\\.manifest")).toList();
+        return keys.stream()
+                .filter(key -> key.matches("[^/]+/[^/]+/[^/]+\\.manifest"))
+                .toList();
     }
 
     /** Deletes both copies. */

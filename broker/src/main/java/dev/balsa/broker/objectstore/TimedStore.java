@@ -32,7 +32,8 @@ final class TimedStore implements ObjectStore {
         this(store, new Watch(), counters, nanoTime, timeout);
     }
 
-    private TimedStore(ObjectStore store, Watch watch, StoreCounters counters, LongSupplier nanoTime, Duration timeout) {
+    private TimedStore(
+            ObjectStore store, Watch watch, StoreCounters counters, LongSupplier nanoTime, Duration timeout) {
         this.watch = watch;
         this.store = store;
         this.counters = counters;
@@ -55,7 +56,7 @@ final class TimedStore implements ObjectStore {
 
     /** Keeps the last call and its deadline in effect; see {@link SuspendedCall}. */
     void suspend() {
- watch.isCalling = true;
+        watch.isCalling = true;
     }
 
     boolean isAbandoned() {
@@ -64,7 +65,7 @@ final class TimedStore implements ObjectStore {
 
     /** Fails the current call when it returns, and all later ones. */
     void abandon(ObjectStoreException cause) {
- watch.abandoned = cause;
+        watch.abandoned = cause;
     }
 
     @Override
@@ -117,9 +118,9 @@ final class TimedStore implements ObjectStore {
     private <T> T call(long bytes, Call<T> call) throws IOException {
         extendDeadline(bytes);
         counters.requests.increment();
- // An upload may read its content from the other store.
- boolean wasCalling = watch.isCalling;
- watch.isCalling = true;
+        // An upload may read its content from the other store.
+        boolean wasCalling = watch.isCalling;
+        watch.isCalling = true;
         try {
             T result = call.run();
             requireWanted();
@@ -131,13 +132,13 @@ final class TimedStore implements ObjectStore {
             }
             throw e;
         } finally {
- watch.isCalling = wasCalling;
+            watch.isCalling = wasCalling;
         }
     }
 
     private void extendDeadline(long bytes) throws ObjectStoreException {
         requireWanted();
- watch.deadlineNanos =
+        watch.deadlineNanos =
                 nanoTime.getAsLong() + ObjectStore.timeoutFor(bytes, timeout).toNanos();
     }
 

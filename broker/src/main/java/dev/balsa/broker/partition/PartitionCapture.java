@@ -41,7 +41,12 @@ public record PartitionCapture(
      * @throws FailureException if this replica lacks records
      */
     static PartitionCapture of(
-            PartitionLog log, CommittedProducers producers, int term, ReadPath reads, SavedQueues queues, boolean isTiered)
+            PartitionLog log,
+            CommittedProducers producers,
+            int term,
+            ReadPath reads,
+            SavedQueues queues,
+            boolean isTiered)
             throws FailureException {
         long endOffset = reads.highWatermark();
         // The segments, and with them the log start, can be ahead of the applied entries.
@@ -64,9 +69,11 @@ public record PartitionCapture(
         producers.onCompacted(log.compacted().endOffset());
         RemoteSegments remote = producers.remote();
         long localOffset = Math.max(remote.localStartOffset(), reads.offsetOf(LogBoundary.LOCAL_START));
-        int onlyRemote = localOffset <= startOffset ? 0 : remote.before(localOffset - 1).size() + 1;
-        List<RemoteSegment> segments =
-                isTiered ? remote.segments() : remote.segments().stream().limit(onlyRemote).toList();
+        int onlyRemote =
+                localOffset <= startOffset ? 0 : remote.before(localOffset - 1).size() + 1;
+        List<RemoteSegment> segments = isTiered
+                ? remote.segments()
+                : remote.segments().stream().limit(onlyRemote).toList();
         CapturedState state = CapturedState.of(producers, RemoteSegments.of(segments, startOffset), queues);
         LogPin pin = log.pin(Math.max(startOffset, state.remote().endOffset()));
         return new PartitionCapture(

@@ -39,7 +39,9 @@ final class ReportMessages {
                 .setStoreCorruptReplicas(report.store().corruptReplicas())
                 .setStoreCorruptObject(report.store().corruptObject())
                 .setCollectorFailure(report.store().collectorFailure())
-                .setScrubFailure(report.store().scrubFailure()).putAllStoreOptions(report.store().options()).setBackupOverdue(report.store().isBackupOverdue())
+                .setScrubFailure(report.store().scrubFailure())
+                .putAllStoreOptions(report.store().options())
+                .setBackupOverdue(report.store().isBackupOverdue())
                 .setSlowness(report.conditions().slowness());
         report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
         report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
@@ -121,7 +123,9 @@ final class ReportMessages {
                         wire.getStoreCorruptReplicas(),
                         wire.getStoreCorruptObject(),
                         wire.getBackupOverdue(),
-                        wire.getCollectorFailure(), wire.getScrubFailure(), wire.getStoreOptionsMap()),
+                        wire.getCollectorFailure(),
+                        wire.getScrubFailure(),
+                        wire.getStoreOptionsMap()),
                 wire.getQueueProblem(),
                 replicas);
     }

@@ -46,12 +46,16 @@ public record StoreClient(
 
     /** Asks another node to look for an object. */
     public CompletableFuture<FindObjectResponse> find(int nodeId, StoredObject object) {
-        FindObjectRequest request = FindObjectRequest.newBuilder().setClusterId(identity.clusterId()).setObject(object).build();
+        FindObjectRequest request = FindObjectRequest.newBuilder()
+                .setClusterId(identity.clusterId())
+                .setObject(object)
+                .build();
         return peers.call(nodeId, StorePeerServiceGrpc.getFindObjectMethod(), request, TIMEOUT_NANOS);
     }
 
     @Override
-    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(int brokerId, RaftGroupId group, long fromOffset) {
+    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(
+            int brokerId, RaftGroupId group, long fromOffset) {
         ListRemoteSegmentsRequest request = ListRemoteSegmentsRequest.newBuilder()
                 .setClusterId(identity.clusterId())
                 .setGroupId(group.value())
@@ -65,7 +69,9 @@ public record StoreClient(
     @Override
     public CompletableFuture<Boolean> repair(int brokerId, RepairObjectRequest request) {
         // The broker reads the object, writes it, and reads it back.
-        long timeoutNanos = 3 * ObjectStore.timeoutFor(request.getObject().getSizeBytes(), storeTimeout).toNanos();
+        long timeoutNanos = 3
+                * ObjectStore.timeoutFor(request.getObject().getSizeBytes(), storeTimeout)
+                        .toNanos();
         return brokerId == identity.brokerId()
                 ? local.repair(request)
                 : peers.call(brokerId, StorePeerServiceGrpc.getRepairObjectMethod(), request, timeoutNanos)
@@ -75,8 +81,10 @@ public record StoreClient(
     @Override
     public CompletableFuture<List<String>> report(List<String> suspects) {
         int brokerId = controllerId.getAsInt();
-        ReportSuspectsRequest request =
-                ReportSuspectsRequest.newBuilder().setClusterId(identity.clusterId()).addAllKeys(suspects).build();
+        ReportSuspectsRequest request = ReportSuspectsRequest.newBuilder()
+                .setClusterId(identity.clusterId())
+                .addAllKeys(suspects)
+                .build();
         if (brokerId < 0) {
             return CompletableFuture.completedFuture(suspects);
         }

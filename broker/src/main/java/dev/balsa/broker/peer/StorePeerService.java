@@ -32,20 +32,34 @@ public final class StorePeerService extends StorePeerServiceGrpc.StorePeerServic
     }
 
     @Override
-    public void listRemoteSegments(ListRemoteSegmentsRequest request, StreamObserver<ListRemoteSegmentsResponse> observer) {
-        respond(request.getClusterId(), observer, () -> agent.listSegments(new RaftGroupId(request.getGroupId()), request.getFromOffset()));
+    public void listRemoteSegments(
+            ListRemoteSegmentsRequest request, StreamObserver<ListRemoteSegmentsResponse> observer) {
+        respond(
+                request.getClusterId(),
+                observer,
+                () -> agent.listSegments(new RaftGroupId(request.getGroupId()), request.getFromOffset()));
     }
 
     @Override
     public void repairObject(RepairObjectRequest request, StreamObserver<RepairObjectResponse> observer) {
-        respond(request.getClusterId(), observer, () -> agent.repair(request)
-                .thenApply(isRepaired -> RepairObjectResponse.newBuilder().setRepaired(isRepaired).build()));
+        respond(
+                request.getClusterId(),
+                observer,
+                () -> agent.repair(request)
+                        .thenApply(isRepaired -> RepairObjectResponse.newBuilder()
+                                .setRepaired(isRepaired)
+                                .build()));
     }
 
     @Override
     public void reportSuspects(ReportSuspectsRequest request, StreamObserver<ReportSuspectsResponse> observer) {
-        respond(request.getClusterId(), observer, () -> agent.addSuspects(request.getKeysList())
-                .thenApply(rejected -> ReportSuspectsResponse.newBuilder().addAllRejected(rejected).build()));
+        respond(
+                request.getClusterId(),
+                observer,
+                () -> agent.addSuspects(request.getKeysList())
+                        .thenApply(rejected -> ReportSuspectsResponse.newBuilder()
+                                .addAllRejected(rejected)
+                                .build()));
     }
 
     private <T> void respond(String clusterId, StreamObserver<T> observer, Futures.Start<T> operation) {

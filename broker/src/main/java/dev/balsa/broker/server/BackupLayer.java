@@ -44,7 +44,8 @@ record BackupLayer(
         BackupParticipant participant,
         JobSupervisor jobs,
         BackupScheduler scheduler,
-        GarbageCollector collector, StoreScrubber scrubber) {
+        GarbageCollector collector,
+        StoreScrubber scrubber) {
     static BackupLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -61,7 +62,12 @@ record BackupLayer(
         BackupParticipant participant = context.resources()
                 .add("backup captures", new BackupParticipant(sources, context.objects(), thread, context.clock()));
         var storeAgent = new StoreAgent(
-                context.objects(), machines.replicas, context.storage().logs(), machines.controller, thread, context.clock());
+                context.objects(),
+                machines.replicas,
+                context.storage().logs(),
+                machines.controller,
+                thread,
+                context.clock());
         var storePeers = new StoreClient(
                 context.identity(),
                 storeAgent,
@@ -73,7 +79,8 @@ record BackupLayer(
                 machines.controller,
                 metadata,
                 control.leaders,
-                new BackupClient(context.brokerId(), participant, control.peerChannels), storePeers,
+                new BackupClient(context.brokerId(), participant, control.peerChannels),
+                storePeers,
                 context.objects(),
                 context.settings().config(),
                 thread,
@@ -94,19 +101,24 @@ record BackupLayer(
                 machines.replicas,
                 machines::restores,
                 machines.coordinators,
-                machines.transactions, context.storage().logs().directories(), context.clock());
- Restores restores = restorer(context, replication, control, agent, thread);
+                machines.transactions,
+                context.storage().logs().directories(),
+                context.clock());
+        Restores restores = restorer(context, replication, control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
         return new BackupLayer(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores, scrubber, suspects), access),
                 List.of(
-                        logStarts, new StorePeerService(context.identity(), storeAgent), new BackupPeerService(context.identity(), participant),
+                        logStarts,
+                        new StorePeerService(context.identity(), storeAgent),
+                        new BackupPeerService(context.identity(), participant),
                         new RestorePeerService(context.identity(), agent)),
                 participant,
                 jobs,
                 new BackupScheduler(dependencies),
-                collector, scrubber);
- }
+                collector,
+                scrubber);
+    }
 
     private static Restores restorer(
             BrokerContext context,
@@ -137,6 +149,6 @@ record BackupLayer(
         jobs.tick();
         scheduler.tick();
         collector.tick();
- scrubber.tick();
+        scrubber.tick();
     }
 }

@@ -80,9 +80,9 @@ final class ControlPlane {
     private final GrpcPeerTransport transport;
 
     /** The garbage collector and the scrub are assembled later. */
- volatile Supplier<String> collectorFailure = () -> "";
+    volatile Supplier<String> collectorFailure = () -> "";
 
- volatile Supplier<String> scrubFailure = () -> "";
+    volatile Supplier<String> scrubFailure = () -> "";
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
@@ -206,7 +206,8 @@ final class ControlPlane {
                 machines.replicas,
                 context.settings().config(),
                 context.clusterClock(),
-                () -> collectorFailure.get(), () -> scrubFailure.get());
+                () -> collectorFailure.get(),
+                () -> scrubFailure.get());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,

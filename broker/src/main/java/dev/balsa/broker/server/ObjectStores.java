@@ -72,7 +72,9 @@ final class ObjectStores {
         var shared = new SharedObjectStorage(
                 pooled,
                 brokerId,
-                () -> expected(metadata.image(), initialControllers), () -> metadata.image().isStoreFrozen(), clock::nanos,
+                () -> expected(metadata.image(), initialControllers),
+                () -> metadata.image().isStoreFrozen(),
+                clock::nanos,
                 threads::scheduleUnlessStopped);
         objects = shared;
         registrar = new StoreRegistrar(shared, clock, dependencies.ids());
@@ -114,6 +116,8 @@ final class ObjectStores {
                         timeout.plus(timeout.dividedBy(4))));
             }
         }
-        throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the object store " + url + " needs balsa-s3 on the class path");
+        throw new ObjectStoreException(
+                ObjectStoreException.Kind.MISCONFIGURED,
+                "the object store " + url + " needs balsa-s3 on the class path");
     }
 }

@@ -55,12 +55,12 @@ class BackupSchedulerTest {
         cluster.createTopics("orders");
         cluster.runSeconds(15);
         List<BackupManifest> taken = cluster.image.backups().backups();
- manifests().forEach(cluster.store::lose);
+        manifests().forEach(cluster.store::lose);
         cluster.rejects = _ -> true;
         cluster.runSeconds(1_000);
 
         assertEquals(2, taken.size());
- assertEquals(taken, cluster.image.backups().backups());
+        assertEquals(taken, cluster.image.backups().backups());
     }
 
     @Test

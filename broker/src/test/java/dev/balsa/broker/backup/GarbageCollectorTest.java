@@ -78,7 +78,8 @@ class GarbageCollectorTest {
                     this,
                     () -> image,
                     /* leaders= */ null,
-                    /* peers= */ null, new NoStorePeers(),
+                    /* peers= */ null,
+                    new NoStorePeers(),
                     objects,
                     assertDoesNotThrow(new ConfigReader()::read),
                     objects::schedule,
@@ -419,7 +420,10 @@ class GarbageCollectorTest {
 
     private String segment(UUID topic, long baseOffset) {
         return keys.segmentIndex(
-                topic, 0, new RemoteSegment(new SegmentExtent(baseOffset, baseOffset + 10, 1, 0, 0), -1, 1, -1, 0)).getKey();
+                        topic,
+                        0,
+                        new RemoteSegment(new SegmentExtent(baseOffset, baseOffset + 10, 1, 0, 0), -1, 1, -1, 0))
+                .getKey();
     }
 
     private List<String> stored(String prefix) {

@@ -16,7 +16,8 @@ record NoStorePeers() implements StorePeers {
     }
 
     @Override
-    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(int brokerId, RaftGroupId group, long fromOffset) {
+    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(
+            int brokerId, RaftGroupId group, long fromOffset) {
         return Futures.failed(Failures.noLeader("down"));
     }
 

@@ -78,7 +78,11 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         broker = new BackupDependencies(
                 this,
                 () -> image,
-                this, this, new NoStorePeers(), this, new ConfigReader().read(),
+                this,
+                this,
+                new NoStorePeers(),
+                this,
+                new ConfigReader().read(),
                 thread,
                 () -> nanos,
                 () -> ClusterTime.of(clockOffsetMs + TimeUnit.NANOSECONDS.toMillis(nanos)),
@@ -205,7 +209,8 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
             var result = response.addResultsBuilder().setGroupId(capture.getGroupId());
             perform("UPLOAD", capture.getGroupId()).ifPresent(result::setError);
             String key = keys().backupData(request.getBackupId()) + capture.getGroupId() + ".partition";
-            result.getPartitionBuilder().setDescription(assertDoesNotThrow(() -> StoredObjects.write(store, key, new byte[0])));
+            result.getPartitionBuilder()
+                    .setDescription(assertDoesNotThrow(() -> StoredObjects.write(store, key, new byte[0])));
         }
         return CompletableFuture.completedFuture(response.build());
     }

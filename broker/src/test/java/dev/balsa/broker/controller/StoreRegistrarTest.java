@@ -33,7 +33,9 @@ class StoreRegistrarTest {
     private final SharedObjectStorage storage = new SharedObjectStorage(
             new InlineStorage(),
             1,
-            () -> new SharedObjectStorage.Expected(image.backups().storeId(), List.of(1)), () -> false, () -> nanos,
+            () -> new SharedObjectStorage.Expected(image.backups().storeId(), List.of(1)),
+            () -> false,
+            () -> nanos,
             (_, _) -> {});
     private final StoreRegistrar registrar = new StoreRegistrar(storage, () -> nanos, UUID::randomUUID);
 

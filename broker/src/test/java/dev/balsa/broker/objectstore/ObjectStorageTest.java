@@ -198,7 +198,9 @@ class ObjectStorageTest {
 
     private PooledObjectStorage pooled(ObjectStore objects) {
         opened.add(new PooledObjectStorage(
-                objects, new SourceStores(_ -> store), "memory:",
+                objects,
+                new SourceStores(_ -> store),
+                "memory:",
                 KEYS,
                 Duration.ofSeconds(30),
                 (_, threads, _) -> Executors.newFixedThreadPool(threads),
@@ -211,7 +213,9 @@ class ObjectStorageTest {
         return new SharedObjectStorage(
                 pooled(objects),
                 id,
-                () -> new Expected("id", List.of(1, 2, 3)), () -> false, nanos::get,
+                () -> new Expected("id", List.of(1, 2, 3)),
+                () -> false,
+                nanos::get,
                 (task, _) -> timers.add(task));
     }
 

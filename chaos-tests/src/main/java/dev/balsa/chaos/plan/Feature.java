@@ -101,7 +101,8 @@ public enum Feature {
     /** Whether the features that this one needs are among these. */
     public boolean appliesTo(Set<Feature> drawn) {
         return switch (this) {
-            case STORE_FAULTS, STORE_HANGS, OBJECT_CORRUPTION, OBJECT_LOSS, STORE_FORK -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
+            case STORE_FAULTS, STORE_HANGS, OBJECT_CORRUPTION, OBJECT_LOSS, STORE_FORK ->
+                drawn.contains(TIERING) || drawn.contains(BACKUPS);
             case CLUSTER_RESTORE -> drawn.contains(BACKUPS);
             default -> true;
         };

@@ -36,7 +36,8 @@ final class ArchiveAdmin extends ScriptedClient {
     private boolean isFinishing;
     private boolean isFinished;
 
-    ArchiveAdmin(ClientProcess process, SimulatedCluster cluster, RetentionOracle oracle, @Nullable BackupLoad backups) {
+    ArchiveAdmin(
+            ClientProcess process, SimulatedCluster cluster, RetentionOracle oracle, @Nullable BackupLoad backups) {
         super(process, cluster.main());
         this.cluster = cluster;
         this.backups = backups;
@@ -78,7 +79,9 @@ final class ArchiveAdmin extends ScriptedClient {
                 discard(this::endDiscard);
             } else if (choice >= 7 && backups != null) {
                 // Some records then are both local and remote.
-                alter(Map.of("local.retention.ms", "-2"), () -> pause(random.between(1_000, 3_000), () -> discard(() -> backUp(backups))));
+                alter(
+                        Map.of("local.retention.ms", "-2"),
+                        () -> pause(random.between(1_000, 3_000), () -> discard(() -> backUp(backups))));
             } else {
                 lookUp();
             }
@@ -142,7 +145,8 @@ final class ArchiveAdmin extends ScriptedClient {
     }
 
     private void watchDiscard(long untilMs) {
-        boolean hasDiscarded = cluster.machines().stream().allMatch(machine -> !machine.partitions().isEmpty())
+        boolean hasDiscarded = cluster.machines().stream()
+                        .allMatch(machine -> !machine.partitions().isEmpty())
                 && SegmentObject.listedBy(cluster.machines()).stream()
                         .noneMatch(segment -> segment.partition().topic().equals(oracle.topic()));
         oracle.setDiscardPending(!hasDiscarded);

@@ -197,7 +197,8 @@ final class Bucket {
             case Damage.Unreadable _ ->
                 throw new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, "the simulated store failed");
             case Damage.Corrupt(ByteString content) ->
-                content.substring((int) Math.min(position, content.size()), (int) Math.min(position + length, content.size()))
+                content.substring((int) Math.min(position, content.size()), (int)
+                                Math.min(position + length, content.size()))
                         .toByteArray();
         };
     }
@@ -270,7 +271,8 @@ final class Bucket {
                 boolean isPartial = manifest.getBackup().getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED;
                 for (StoredObject object : named) {
                     // A rollback can bring back segments whose objects were deleted.
-                    if (!deleted.contains(object.getKey()) || !(isPartial || object.getKey().endsWith(".idx"))) {
+                    if (!deleted.contains(object.getKey())
+                            || !(isPartial || object.getKey().endsWith(".idx"))) {
                         StoredObjects.verify(objects, object);
                     }
                 }

@@ -69,13 +69,16 @@ final class BucketAudit extends ScriptedClient {
         List<String> problems = new ArrayList<>();
         for (TopicImage topic : image.topics().values()) {
             if (!isExpiryPaused && deletesLocally(topic.configs())) {
-                topic.partitions().forEach(one -> problems.addAll(closedSegments(topic.name() + "-" + one.partition())));
+                topic.partitions()
+                        .forEach(one -> problems.addAll(closedSegments(topic.name() + "-" + one.partition())));
             }
         }
         Set<String> needed = new TreeSet<>();
-        SegmentObject.listedBy(machines).forEach(segment -> needed.addAll(List.of(segment.logKey(), segment.indexKey())));
+        SegmentObject.listedBy(machines)
+                .forEach(segment -> needed.addAll(List.of(segment.logKey(), segment.indexKey())));
         for (BackupManifest manifest : image.backups().backups()) {
-            String key = SimulatedMachine.objectKeys(machines).manifest(manifest.getBackup().getBackupId());
+            String key = SimulatedMachine.objectKeys(machines)
+                    .manifest(manifest.getBackup().getBackupId());
             needed.addAll(List.of(key, ObjectKeys.otherCopy(key).orElseThrow()));
             try {
                 bucket.objectsOf(manifest).forEach(object -> needed.add(object.getKey()));

@@ -119,7 +119,10 @@ final class FaultyStore implements ObjectStore {
 
     /** @param isScrub whether the task is one of the many of a scrub, which would otherwise outlast a run */
     long nextDelayUs(boolean isScrub) {
-        return random.between(100, SimulatedRun.us((isScrub ? latencyMs / 10 : latencyMs) + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
+        return random.between(
+                100,
+                SimulatedRun.us(
+                        (isScrub ? latencyMs / 10 : latencyMs) + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
     }
 
     private int level(FaultKind kind, Parameter parameter) {

@@ -70,10 +70,15 @@ final class ObjectFaults {
         for (long ms = 0; ms < planned.durationMs(); ms += INTERVAL_MS) {
             world.queue().in(SimulatedRun.us(ms), strike);
         }
-        world.queue().in(SimulatedRun.us(planned.durationMs()), kind == FaultKind.OBJECT_HIDING ? putBack : () -> {
-            damageAnyBackup(bucket, kind);
-            check.run();
-        });
+        world.queue()
+                .in(
+                        SimulatedRun.us(planned.durationMs()),
+                        kind == FaultKind.OBJECT_HIDING
+                                ? putBack
+                                : () -> {
+                                    damageAnyBackup(bucket, kind);
+                                    check.run();
+                                });
     }
 
     /** Leaves the verification something to find, even if the scrub has repaired everything else. */
@@ -94,7 +99,12 @@ final class ObjectFaults {
                 : new Bucket.Damage.Missing();
         bucket.damage(key, damage);
         world.coverage().count(Coverage.Event.OBJECTS_DAMAGED);
-        world.trace().record(Trace.NO_NODE, "store", key.hashCode(), damage.getClass().getSimpleName() + " " + key);
+        world.trace()
+                .record(
+                        Trace.NO_NODE,
+                        "store",
+                        key.hashCode(),
+                        damage.getClass().getSimpleName() + " " + key);
     }
 
     private Bucket.Damage corruption(byte[] intact) {

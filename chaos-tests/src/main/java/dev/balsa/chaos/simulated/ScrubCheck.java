@@ -36,7 +36,8 @@ final class ScrubCheck {
     /** A verification cannot find the objects that one of these lists. */
     private static final Pattern LISTS = Pattern.compile(".*\\.(manifest|contents|partition)");
 
-    private static final Pattern LAST_OFFSET = Pattern.compile("has lost the offsets .* delete-records (\\S+) --partition (\\d+) --before (\\d+)`");
+    private static final Pattern LAST_OFFSET =
+            Pattern.compile("has lost the offsets .* delete-records (\\S+) --partition (\\d+) --before (\\d+)`");
 
     private final SimulatedCluster cluster;
     private final Bucket bucket;
@@ -67,14 +68,18 @@ final class ScrubCheck {
             process.stop();
             done.run();
         };
-        step(Invariant.VERIFICATION, this::verifyAnyBackup, () -> step(Invariant.SCRUB, this::scrub, () -> step(Invariant.SCRUB, this::awaitRemedies, stop)));
+        step(
+                Invariant.VERIFICATION,
+                this::verifyAnyBackup,
+                () -> step(Invariant.SCRUB, this::scrub, () -> step(Invariant.SCRUB, this::awaitRemedies, stop)));
         process.start(operator, () -> 1);
     }
 
     private void step(Invariant invariant, Runnable start, Runnable then) {
         isStepDone = false;
         start.run();
-        cluster.waiter().when(invariant, () -> isStepDone, () -> obstacle.isEmpty() ? operator.obstacle() : obstacle, then);
+        cluster.waiter()
+                .when(invariant, () -> isStepDone, () -> obstacle.isEmpty() ? operator.obstacle() : obstacle, then);
     }
 
     private void endStep() {
@@ -91,7 +96,10 @@ final class ScrubCheck {
     }
 
     private List<String> damagedObjects(String backupId) {
-        return bucket.keysOf(backupId).stream().filter(bucket::isDamaged).sorted().toList();
+        return bucket.keysOf(backupId).stream()
+                .filter(bucket::isDamaged)
+                .sorted()
+                .toList();
     }
 
     // ---- the verification ----
@@ -133,12 +141,14 @@ final class ScrubCheck {
         List<String> damaged = damagedObjects(backupId);
         cluster.world().coverage().count(Invariant.VERIFICATION, damaged.size());
         boolean namesAll = damaged.stream()
-                .allMatch(key -> named.containsKey(key) || named.containsKey(ObjectKeys.otherCopy(key).orElse(key)));
+                .allMatch(key -> named.containsKey(key)
+                        || named.containsKey(ObjectKeys.otherCopy(key).orElse(key)));
         boolean isCutShort = named.values().stream()
-                .anyMatch(problem -> !problem.getRecoverable() && LISTS.matcher(problem.getKey()).matches());
+                .anyMatch(problem -> !problem.getRecoverable()
+                        && LISTS.matcher(problem.getKey()).matches());
         if (!namesAll && !isCutShort) {
-            throw Invariant.VERIFICATION.violation(
-                    "The verification of " + backupId + " names " + named.keySet() + ", but these are damaged: " + damaged);
+            throw Invariant.VERIFICATION.violation("The verification of " + backupId + " names " + named.keySet()
+                    + ", but these are damaged: " + damaged);
         }
     }
 
@@ -165,13 +175,15 @@ final class ScrubCheck {
 
     private void checkFindings(BackupState state) {
         Predicate<String> isReported = key -> state.scrub().hasOverflow()
-                || state.scrub().getDamageList().stream().anyMatch(damage -> damage.getKey().equals(key));
+                || state.scrub().getDamageList().stream()
+                        .anyMatch(damage -> damage.getKey().equals(key));
         covered.stream().filter(bucket::isDamaged).filter(isReported.negate()).forEach(overlooked::add);
         for (BackupManifest manifest : state.backups()) {
             if (covered.contains(id(manifest)) && !state.isDamaged(manifest)) {
                 for (String key : damagedObjects(id(manifest))) {
                     // The scrub can also rebuild a chunk from other objects, and then fail to upload it.
-                    boolean isChunk = ObjectKeys.otherCopy(key).isEmpty() && ObjectKeys.SegmentKey.parse(key).isEmpty();
+                    boolean isChunk = ObjectKeys.otherCopy(key).isEmpty()
+                            && ObjectKeys.SegmentKey.parse(key).isEmpty();
                     if (!isReported.test(key) || (bucket.isLost(key) && !isChunk)) {
                         throw Invariant.SCRUB.violation(
                                 "After a scrub, backup " + id(manifest) + " is intact although " + key + " is damaged");
@@ -196,7 +208,9 @@ final class ScrubCheck {
                     .filter(found -> !found.isEmpty())
                     .findFirst()
                     .orElse("");
-            if (obstacle.isEmpty() && cluster.machines().stream().noneMatch(machine -> machine.partitions().isEmpty())) {
+            if (obstacle.isEmpty()
+                    && cluster.machines().stream()
+                            .noneMatch(machine -> machine.partitions().isEmpty())) {
                 cluster.world().coverage().count(Invariant.SCRUB, covered.size());
                 endStep();
             } else {
@@ -227,7 +241,9 @@ final class ScrubCheck {
     }
 
     private String obstacle(String backupId, boolean isDamaged, GetClusterResponse health) {
-        if (isDamaged && health.getWarningsList().stream().noneMatch(one -> one.getKind().equals("BACKUP_DAMAGED"))) {
+        if (isDamaged
+                && health.getWarningsList().stream()
+                        .noneMatch(one -> one.getKind().equals("BACKUP_DAMAGED"))) {
             return "health does not report the damage of backup " + backupId;
         }
         List<String> damaged = damagedObjects(backupId);
@@ -236,7 +252,9 @@ final class ScrubCheck {
         }
         ObjectKeys keys = SimulatedMachine.objectKeys(cluster.machines());
         String manifest = keys.manifest(backupId);
-        return Stream.concat(damaged.stream(), Stream.of(manifest, ObjectKeys.otherCopy(manifest).orElseThrow()))
+        return Stream.concat(
+                        damaged.stream(),
+                        Stream.of(manifest, ObjectKeys.otherCopy(manifest).orElseThrow()))
                 .filter(key -> isRepairable(key) || (!isDamaged && bucket.isDamaged(key)))
                 .findFirst()
                 .map(key -> key + " of backup " + backupId + " has not been repaired from its intact copy")

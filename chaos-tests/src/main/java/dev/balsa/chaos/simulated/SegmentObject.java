@@ -42,9 +42,11 @@ record SegmentObject(TopicPartition partition, String logKey, String indexKey, l
                     .forEach(segment -> listed.add(new SegmentObject(
                             new TopicPartition(replica.partition().topic(), number),
                             keys.segmentLog(replica.topicId(), number, segment).getKey(),
-                            keys.segmentIndex(replica.topicId(), number, segment).getKey(),
+                            keys.segmentIndex(replica.topicId(), number, segment)
+                                    .getKey(),
                             segment.extent().nextOffset(),
-                            Math.max(segment.extent().baseOffset(), remote.startOffset()) < remote.localStartOffset())));
+                            Math.max(segment.extent().baseOffset(), remote.startOffset())
+                                    < remote.localStartOffset())));
         }
         return listed;
     }

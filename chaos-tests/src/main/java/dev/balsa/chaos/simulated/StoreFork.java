@@ -116,7 +116,9 @@ final class StoreFork {
         BackupState state = SimulatedMachine.newestImage(cluster.machines()).backups();
         Stream.concat(
                         SegmentObject.listedBy(cluster.machines()).stream()
-                                .filter(segment -> segment.isReleased() && !state.isRestoring(segment.partition().topic()))
+                                .filter(segment -> segment.isReleased()
+                                        && !state.isRestoring(
+                                                segment.partition().topic()))
                                 .map(SegmentObject::logKey),
                         state.backups().stream()
                                 .map(manifest -> manifest.getContents().getKey()))

@@ -25,8 +25,8 @@ final class StoreWorkload implements Workload {
         this.cluster = cluster;
         this.cleaners = new Clients(cluster.context());
         this.bucket = new Bucket(cluster.world().coverage());
-        cluster.addOptions(Map.of(
-                "object.store.scrub.interval.ms", "5000", "object.store.scrub.bytes.per.second", "1000000000"));
+        cluster.addOptions(
+                Map.of("object.store.scrub.interval.ms", "5000", "object.store.scrub.bytes.per.second", "1000000000"));
         for (SimulatedMachine machine : cluster.machines()) {
             machine.connect(bucket);
             machine.watchImages(image -> {

@@ -121,7 +121,9 @@ public final class BackupOperator extends ScriptedClient {
                 BackupServiceGrpc.getScrubStoreMethod(),
                 ScrubStoreRequest.getDefaultInstance(),
                 started -> ask(
-                        BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
+                        BackupServiceGrpc.getGetBackupStatusMethod(),
+                        GetBackupStatusRequest.getDefaultInstance(),
+                        status -> {
                             if (status.getScrub().getCompleted() >= started.getNumber()) {
                                 then.run();
                             }
@@ -314,7 +316,10 @@ public final class BackupOperator extends ScriptedClient {
                 drop.run();
             } else {
                 // The restored options take effect after the job.
-                pause(random.between(0, 1_000), () -> new RestoreCheck(load, backupId, this, this, job.getLostList()).topic(source, name, drop));
+                pause(
+                        random.between(0, 1_000),
+                        () -> new RestoreCheck(load, backupId, this, this, job.getLostList())
+                                .topic(source, name, drop));
             }
         };
         ask(
@@ -328,6 +333,10 @@ public final class BackupOperator extends ScriptedClient {
                         .build(),
                 response -> await(response.getJob(), check, drop),
                 // The backup may be deleted or damaged, and a compacted topic may be younger than it.
-                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.INVALID_REQUEST, ErrorReason.OBJECT_CORRUPT));
+                on(
+                        isLastRound ? this::lastRound : then,
+                        ErrorReason.BACKUP_NOT_FOUND,
+                        ErrorReason.INVALID_REQUEST,
+                        ErrorReason.OBJECT_CORRUPT));
     }
 }

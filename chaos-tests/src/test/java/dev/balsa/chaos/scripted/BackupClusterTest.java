@@ -90,7 +90,7 @@ class BackupClusterTest {
     }
 
     @Test
- void outlastsADeletedTopic() {
+    void outlastsADeletedTopic() {
         startCluster(1);
         cluster.via(1).createTopic("scratch", 1, 1);
         cluster.via(1).produce("scratch", 0, "x");
@@ -99,10 +99,9 @@ class BackupClusterTest {
         cluster.await("the replica is deleted", () -> !cluster.broker(1).hasFile("topics/scratch-0"));
         store.heal();
         assertEquals(0, problems(backups.finish(job)));
+    }
 
-        }
-
- private int controller() {
+    private int controller() {
         return cluster.via(1).health().getControllerId();
     }
 

@@ -62,8 +62,8 @@ class RestoreTest {
                         + " pattern_type: ACL_PATTERN_TYPE_LITERAL operation: ACL_OPERATION_TYPE_READ"
                         + " permission: ACL_PERMISSION_TYPE_ALLOW}");
         calls.setOption("BROKER", "", "log.message.timestamp.after.max.ms", "7200000");
- TextTransactions client = client(original);
- client.write(write(1));
+        TextTransactions client = client(original);
+        client.write(write(1));
         open = client.init("open", "first");
         client.produce(open, "open", FIRST);
         client.commitOffset(open, "pending", FIRST, 9);
@@ -159,7 +159,10 @@ class RestoreTest {
         assertEquals(Map.of(), image(single).security().entries());
         assertEquals(Map.of(), image(single).dynamicConfigs());
         single.eventually(() -> assertEquals(
-                List.of(), TextCalls.of(single).call(GroupServiceGrpc.getListGroupsMethod(), "").getGroupsList()));
+                List.of(),
+                TextCalls.of(single)
+                        .call(GroupServiceGrpc.getListGroupsMethod(), "")
+                        .getGroupsList()));
 
         store.put(key, intact);
         ofSingle.complete(ofSingle.restore(backup, ""));
@@ -168,10 +171,17 @@ class RestoreTest {
 
     @Test
     void everyFailedReplicaIsReportedAsFailed() {
-        var failed = new RestoreProgress(new PartitionId("orders", 0), 0, 1, "no store", RestoreProgress.Cause.TRANSIENT);
+        var failed =
+                new RestoreProgress(new PartitionId("orders", 0), 0, 1, "no store", RestoreProgress.Cause.TRANSIENT);
         Replicas replicas = original.broker(1).node().broker().replicas();
         var agent = new RestoreAgent(
-                () -> image(original), replicas, () -> Collections.nCopies(1_000, failed), null, null, List.of(), () -> 0);
+                () -> image(original),
+                replicas,
+                () -> Collections.nCopies(1_000, failed),
+                null,
+                null,
+                List.of(),
+                () -> 0);
         assertEquals(
                 1_000,
                 agent.progress(0).resultNow().getReplicasList().stream()

@@ -12,7 +12,6 @@ import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.FetchServiceGrpc;
-import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionalProducer;
 import java.time.Duration;
@@ -28,7 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SalvageTest {
     private static final TopicPartition EVENTS = partition("events", 0);
 
-    private final ScriptedCluster original = new ScriptedCluster(1, 1).withObjectStore().startAll();
+    private final ScriptedCluster original =
+            new ScriptedCluster(1, 1).withObjectStore().startAll();
     private final ScriptedStore store = original.store();
     private final BackupCalls ofOriginal = new BackupCalls(original);
     private final TieredTopic topic = new TieredTopic(original, "events").create(Map.of("local.retention.bytes", "0"));
@@ -55,12 +55,16 @@ class SalvageTest {
         original.via(1).commit("readers", "events", 0, 2);
         Backup backup = ofOriginal.backUp();
         loseTheCluster();
-        store.keys("").stream().filter(key -> key.matches("backups/.*|.*\\.(idx|contents|metadata|rows|partition)|.*/markers/.*")).forEach(store::lose);
+        store.keys("").stream()
+                .filter(key -> key.matches("backups/.*|.*\\.(idx|contents|metadata|rows|partition)|.*/markers/.*"))
+                .forEach(store::lose);
 
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "").getState());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "").getState());
         assertEquals(List.of(0L, 1L, 2L, 3L), offsets("events", ""));
         assertEquals(2, cluster.via(1).committed("readers", "events", 0));
-        assertEquals(3, own.keys("").stream().filter(key -> key.endsWith(".idx")).count());
+        assertEquals(
+                3, own.keys("").stream().filter(key -> key.endsWith(".idx")).count());
     }
 
     @Test
@@ -74,9 +78,10 @@ class SalvageTest {
             topic.awaitLocalStart(2 * round);
             backup = ofOriginal.backUp();
         }
-        List<String> chunks = new TieredTopic(original, "plain").objects(".entries").stream()
-                .sorted(Comparator.comparing(key -> key.substring(key.lastIndexOf('/'))))
-                .toList();
+        List<String> chunks = new TieredTopic(original, "plain")
+                .objects(".entries").stream()
+                        .sorted(Comparator.comparing(key -> key.substring(key.lastIndexOf('/'))))
+                        .toList();
         List<String> segments = topic.objects(".log");
         List<String> tails = topic.objects(".entries");
         loseTheCluster();
@@ -89,8 +94,12 @@ class SalvageTest {
         BackupJob dryRun = restore(backup, "dry_run: true");
         assertEquals(BackupJobState.BACKUP_JOB_STATE_FAILED, dryRun.getState());
         assertEquals(lost, BackupCalls.ranges(dryRun.getLostList()));
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_PARTIAL, restore(backup, "dry_run: true partial: true").getState());
-        assertEquals(List.of(), own.keys("").stream().filter(key -> !key.contains("/markers/")).toList());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_PARTIAL,
+                restore(backup, "dry_run: true partial: true").getState());
+        assertEquals(
+                List.of(),
+                own.keys("").stream().filter(key -> !key.contains("/markers/")).toList());
 
         BackupJob job = restore(backup, "partial: true");
         assertEquals(BackupJobState.BACKUP_JOB_STATE_PARTIAL, job.getState());
@@ -98,7 +107,11 @@ class SalvageTest {
         cluster.via(1).produce("events", 0, "next");
         assertEquals(List.of(0L, 3L, 5L), offsets("events", ""));
         assertEquals(List.of(0L, 1L, 4L, 5L), offsets("plain", ""));
-        cluster.eventually(() -> assertEquals(List.of(), own.keys("").stream().filter(key -> key.contains("/backup-data/")).toList()));
+        cluster.eventually(() -> assertEquals(
+                List.of(),
+                own.keys("").stream()
+                        .filter(key -> key.contains("/backup-data/"))
+                        .toList()));
 
         // A log with gaps is like any other.
         Backup again = backups.backUp();
@@ -107,7 +120,8 @@ class SalvageTest {
         assertEquals(List.of(), backups.scrub().getDamageList());
         cluster.via(1).alterTopic("copy", "max.compaction.lag.ms", "1");
         cluster.via(1).alterTopic("copy", "cleanup.policy", "compact");
-        cluster.eventually(() -> assertEquals(6, new TieredTopic(cluster, "copy").replica(1).recovery().compactedOffset()));
+        cluster.eventually(() -> assertEquals(
+                6, new TieredTopic(cluster, "copy").replica(1).recovery().compactedOffset()));
     }
 
     @Test
@@ -117,9 +131,13 @@ class SalvageTest {
         original.via(1).commit("readers", "events", 0, 2);
         Backup backup = ofOriginal.backUp();
         loseTheCluster();
-        store.keys("").stream().filter(key -> key.matches(".*\\.(partition|rows)(\\.copy)?")).forEach(store::lose);
+        store.keys("").stream()
+                .filter(key -> key.matches(".*\\.(partition|rows)(\\.copy)?"))
+                .forEach(store::lose);
 
-        assertEquals(List.of(" 0-0", "events 3-4"), BackupCalls.ranges(restore(backup, "partial: true").getLostList()));
+        assertEquals(
+                List.of(" 0-0", "events 3-4"),
+                BackupCalls.ranges(restore(backup, "partial: true").getLostList()));
         assertEquals(List.of(0L, 1L, 2L), offsets("events", ""));
         assertEquals(4, cluster.via(1).produce("events", 0, "next").getBaseOffset());
     }
@@ -139,7 +157,9 @@ class SalvageTest {
         topic.awaitLocalStart(6);
         loseTheCluster();
 
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "past_backup: true").getState());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_COMPLETE,
+                restore(backup, "past_backup: true").getState());
         assertEquals(List.of(0L, 1L, 2L, 3L, 4L, 5L), offsets("events", ""));
         assertEquals(List.of(0L, 2L, 4L, 5L), offsets("events", "isolation_level: ISOLATION_LEVEL_READ_COMMITTED"));
         assertEquals(6, cluster.via(1).produce("events", 0, "next").getBaseOffset());
@@ -176,7 +196,9 @@ class SalvageTest {
         topic.awaitUploaded(2);
         loseTheCluster();
 
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "past_backup: true").getState());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_COMPLETE,
+                restore(backup, "past_backup: true").getState());
         assertEquals(List.of(0L, 1L), offsets("events", "isolation_level: ISOLATION_LEVEL_READ_COMMITTED"));
     }
 
@@ -304,7 +326,9 @@ class SalvageTest {
         Backup backup = ofOriginal.backUp();
         loseTheCluster();
 
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_COMPLETE, restore(backup, "topic: 'table'").getState());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_COMPLETE,
+                restore(backup, "topic: 'table'").getState());
         cluster.via(1).alterTopic("table", "retention.ms", "-1");
     }
 
@@ -316,7 +340,9 @@ class SalvageTest {
             long from = offset;
             var data = cluster.retry(() -> {
                 var fetched = TextCalls.of(cluster)
-                        .untilAccepted(FetchServiceGrpc.getFetchMethod(), fields + " partitions {target {topic: '%s'} offset: %d}".formatted(name, from))
+                        .untilAccepted(
+                                FetchServiceGrpc.getFetchMethod(),
+                                fields + " partitions {target {topic: '%s'} offset: %d}".formatted(name, from))
                         .getPartitions(0)
                         .getData();
                 assertTrue(fetched.getNextOffset() > from);

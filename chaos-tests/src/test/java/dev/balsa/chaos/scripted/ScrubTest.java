@@ -48,12 +48,18 @@ class ScrubTest {
         start(3, Map.of());
         cluster.via(1).commit("readers", "events", 0, 1);
         cluster.via(1).createTopic("table", 1, 3, Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1"));
-        TextCalls.of(cluster).call(ProduceServiceGrpc.getProduceMethod(), "writes {target {topic: 'table'} records {records {key: 'k' value: 'v'}}}");
+        TextCalls.of(cluster)
+                .call(
+                        ProduceServiceGrpc.getProduceMethod(),
+                        "writes {target {topic: 'table'} records {records {key: 'k' value: 'v'}}}");
         for (int id : cluster.running()) {
-            cluster.eventually(() -> assertEquals(1, new TieredTopic(cluster, "table").replica(id).recovery().compactedOffset()));
+            cluster.eventually(() -> assertEquals(
+                    1, new TieredTopic(cluster, "table").replica(id).recovery().compactedOffset()));
         }
         backups.backUp();
-        List<String> keys = store.keys("").stream().filter(key -> !key.matches(".*/markers/.*|.*\\.copy|backup-copies/.*")).toList();
+        List<String> keys = store.keys("").stream()
+                .filter(key -> !key.matches(".*/markers/.*|.*\\.copy|backup-copies/.*"))
+                .toList();
         Map<String, byte[]> before = keys.stream().collect(Collectors.toMap(key -> key, store::get));
         keys.forEach(key -> {
             switch (damage) {
@@ -129,8 +135,12 @@ class ScrubTest {
         assertEquals(1, backups.verify(2, first).getProblemsCount());
         cluster.kill(cluster.via(1).health().getControllerId());
 
-        backups.awaitHealth("OBJECT_CORRUPT", "partition 0 has lost the offsets 1 to 1, and so have the backups " + first.getBackupId());
-        assertEquals(List.of("events 1-2"), BackupCalls.ranges(backups.describe(first).getLostList()));
+        backups.awaitHealth(
+                "OBJECT_CORRUPT",
+                "partition 0 has lost the offsets 1 to 1, and so have the backups " + first.getBackupId());
+        assertEquals(
+                List.of("events 1-2"),
+                BackupCalls.ranges(backups.describe(first).getLostList()));
         BackupJob second = backups.awaitEnd(backups.create(""));
         assertEquals(BackupJobState.BACKUP_JOB_STATE_PARTIAL, second.getState());
         assertEquals(List.of("events 1-2"), BackupCalls.ranges(second.getLostList()));
@@ -150,11 +160,18 @@ class ScrubTest {
         IntStream.range(0, 70).forEach(partition -> cluster.via(1).produce("wide", partition, "x"));
         backups.backUp();
         TextCalls.of(cluster).call(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'wide'");
-        Map<String, byte[]> chunks = store.keys("").stream().filter(key -> key.endsWith(".entries")).collect(Collectors.toMap(key -> key, store::get));
+        Map<String, byte[]> chunks = store.keys("").stream()
+                .filter(key -> key.endsWith(".entries"))
+                .collect(Collectors.toMap(key -> key, store::get));
         chunks.keySet().forEach(key -> store.corrupt(key, 0));
         backups.scrub();
 
-        cluster.broker(1).image().backups().scrub().getDamageList().forEach(listed -> store.put(listed.getKey(), chunks.get(listed.getKey())));
+        cluster.broker(1)
+                .image()
+                .backups()
+                .scrub()
+                .getDamageList()
+                .forEach(listed -> store.put(listed.getKey(), chunks.get(listed.getKey())));
         cluster.eventually(() -> {
             assertEquals(List.of(BackupCondition.BACKUP_CONDITION_DAMAGED), conditions());
             assertEquals(6, cluster.broker(1).image().backups().scrub().getDamageCount());
@@ -185,7 +202,9 @@ class ScrubTest {
 
         long version = cluster.broker(1).image().version();
         for (int round = 0; round < 20; round++) {
-            List.of(8, 9).forEach(partition -> assertTrue(cluster.via(1).fetch("wide", partition, 0).hasError()));
+            List.of(8, 9)
+                    .forEach(partition -> assertTrue(
+                            cluster.via(1).fetch("wide", partition, 0).hasError()));
             cluster.advance(Duration.ofMillis(500));
         }
 
@@ -197,12 +216,18 @@ class ScrubTest {
         cluster = new ScriptedCluster(1, 1).withObjectStore().startAll();
         store = cluster.store();
         backups = new BackupCalls(cluster);
-        cluster.via(1).createTopic("wide", partitions, 1, Map.of("remote.storage.enable", "true", "segment.ms", "1", "local.retention.bytes", "0"));
+        cluster.via(1)
+                .createTopic(
+                        "wide",
+                        partitions,
+                        1,
+                        Map.of("remote.storage.enable", "true", "segment.ms", "1", "local.retention.bytes", "0"));
         for (int offset = 1; offset <= segments; offset++) {
             IntStream.range(0, partitions).forEach(partition -> cluster.via(1).produce("wide", partition, "x"));
             List<String> files = List.of("%020d.log".formatted(offset));
-            IntStream.range(0, partitions).forEach(partition ->
-                    cluster.eventually(() -> assertEquals(files, cluster.broker(1).segments("wide-" + partition))));
+            IntStream.range(0, partitions)
+                    .forEach(partition -> cluster.eventually(
+                            () -> assertEquals(files, cluster.broker(1).segments("wide-" + partition))));
         }
         store.keys("").stream().filter(key -> key.contains("/topics/")).forEach(store::lose);
     }
@@ -225,7 +250,9 @@ class ScrubTest {
         assertTrue(backups.list().getBackupsCount() <= 3);
 
         topic.deleteBefore(5);
-        cluster.await("an intact backup replaces it", () -> !backups.list().getBackupsList().contains(first));
+        cluster.await(
+                "an intact backup replaces it",
+                () -> !backups.list().getBackupsList().contains(first));
     }
 
     @Test
@@ -272,6 +299,9 @@ class ScrubTest {
     }
 
     private List<BackupCondition> conditions() {
-        return backups.list().getBackupsList().stream().map(Backup::getCondition).distinct().toList();
+        return backups.list().getBackupsList().stream()
+                .map(Backup::getCondition)
+                .distinct()
+                .toList();
     }
 }

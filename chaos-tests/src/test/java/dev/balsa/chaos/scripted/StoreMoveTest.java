@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /** Nodes that see different copies of the object store, and the safe way to move it. */
 class StoreMoveTest {
-    private final ScriptedCluster cluster = new ScriptedCluster(3, 3).withObjectStore().startAll();
+    private final ScriptedCluster cluster =
+            new ScriptedCluster(3, 3).withObjectStore().startAll();
     private final BackupCalls backups = new BackupCalls(cluster);
     private final TieredTopic topic = new TieredTopic(cluster, "events").create(Map.of("local.retention.bytes", "0"));
 

@@ -23,7 +23,8 @@ class ObjectStoreSimulationTest {
     @Test
     void scrubReportsObjectsThatTheStoreLoses() {
         var loss = new PlannedFault(1, 8_000, 3_000, Fault.of(FaultKind.OBJECT_LOSS, 100), new Target.All());
-        SimulatedOptions options = SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS).withBrokers(3);
+        SimulatedOptions options =
+                SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS).withBrokers(3);
         SimulatedResult result = SimulatedRun.run(1, options.withPlan(new Plan(1, 15_000, List.of(loss))));
         assertTrue(result.passed(), result::toString);
         assertTrue(result.coverage().get(Event.OBJECTS_MARKED_DAMAGED) > 0, result::toString);

@@ -24,19 +24,17 @@ final class BackupView {
         List<String> lines = new ArrayList<>(List.of(
                 "object store: " + (status.storeUrl().isEmpty() ? "none; set object.store.url" : status.storeUrl()),
                 schedule(status),
-                "newest backup: " + (latest == null ? "none" : latest.backupId() + ", " + contents(latest) + ", " + condition(latest))));
+                "newest backup: "
+                        + (latest == null
+                                ? "none"
+                                : latest.backupId() + ", " + contents(latest) + ", " + condition(latest))));
         if (!status.storeUrl().isEmpty()) {
             lines.addAll(scrub(status.scrub()));
         }
         if (!status.jobs().isEmpty()) {
             Table table = new Table("STARTED", "JOB", "BACKUP", "STATE", "DETAIL");
             for (BackupJob job : status.jobs()) {
-                table.row(
-                        time(job.startTimeMs()),
-                        job.kind(),
-                        job.backupId(),
-                        job.state(),
-                        detail(job));
+                table.row(time(job.startTimeMs()), job.kind(), job.backupId(), job.state(), detail(job));
             }
             lines.addAll(table.lines());
         }
@@ -56,7 +54,9 @@ final class BackupView {
         boolean isRunning = scrub.checkedObjects() > 0 || !scrub.error().isEmpty();
         List<String> lines = new ArrayList<>();
         lines.add("scrub: "
-                + (scrub.readTimeMs() == 0 ? "has not read all objects yet" : "last read all objects at " + time(scrub.readTimeMs()))
+                + (scrub.readTimeMs() == 0
+                        ? "has not read all objects yet"
+                        : "last read all objects at " + time(scrub.readTimeMs()))
                 + (isRunning ? "; running, " + progress(scrub) : ""));
         lines.addAll(findings(scrub));
         return lines;

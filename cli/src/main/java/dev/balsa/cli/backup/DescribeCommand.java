@@ -42,7 +42,11 @@ final class DescribeCommand extends AdminCommand {
         topic.configs().forEach((key, value) -> lines.add("  " + key + "=" + value));
         Table table = new Table("PARTITION", "START", "END", "SIZE");
         for (BackupContents.Partition partition : topic.partitions()) {
-            table.row(partition.partition(), partition.startOffset(), partition.endOffset(), Units.printBytes(partition.sizeBytes()));
+            table.row(
+                    partition.partition(),
+                    partition.startOffset(),
+                    partition.endOffset(),
+                    Units.printBytes(partition.sizeBytes()));
         }
         table.lines().forEach(line -> lines.add("  " + line));
         return lines;

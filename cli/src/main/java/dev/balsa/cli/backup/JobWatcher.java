@@ -68,18 +68,21 @@ final class JobWatcher {
         String name = BackupView.name(job);
         String ranges = BackupView.lostCount(job);
         return switch (job.kind()) {
-            case BACKUP -> new CommandFailure(
-                    ExitCode.PARTIAL,
-                    name + " is partial: it has everything except " + ranges,
-                    "balsa cluster health, which shows the remedy for the lost records");
-            case DRY_RUN -> new CommandFailure(
-                    ExitCode.PARTIAL,
-                    name + " has found " + ranges + ", so the restore would be partial; nothing was restored",
-                    "another backup, or the same command without --dry-run to restore what survives");
-            case RESTORE_CLUSTER, RESTORE_TOPIC, UNKNOWN -> new CommandFailure(
-                    ExitCode.PARTIAL,
-                    name + " is partial: it has restored everything except " + ranges,
-                    "another backup or a copy of the store for the lost records");
+            case BACKUP ->
+                new CommandFailure(
+                        ExitCode.PARTIAL,
+                        name + " is partial: it has everything except " + ranges,
+                        "balsa cluster health, which shows the remedy for the lost records");
+            case DRY_RUN ->
+                new CommandFailure(
+                        ExitCode.PARTIAL,
+                        name + " has found " + ranges + ", so the restore would be partial; nothing was restored",
+                        "another backup, or the same command without --dry-run to restore what survives");
+            case RESTORE_CLUSTER, RESTORE_TOPIC, UNKNOWN ->
+                new CommandFailure(
+                        ExitCode.PARTIAL,
+                        name + " is partial: it has restored everything except " + ranges,
+                        "another backup or a copy of the store for the lost records");
         };
     }
 

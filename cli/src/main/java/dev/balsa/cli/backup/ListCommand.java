@@ -22,7 +22,8 @@ final class ListCommand extends AdminCommand {
     protected void run() throws IOException {
         BackupListing listing = admin().backups().list(source.url());
         listing.problems().forEach(problem -> terminal.progress("warning: " + BackupView.problem(problem)));
-        Table table = new Table("BACKUP", "TIME", "CONDITION", "TRIGGER", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED", "CLUSTER");
+        Table table = new Table(
+                "BACKUP", "TIME", "CONDITION", "TRIGGER", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED", "CLUSTER");
         for (BackupDescription backup : listing.backups()) {
             table.row(
                     backup.backupId(),

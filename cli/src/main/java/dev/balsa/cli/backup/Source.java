@@ -8,8 +8,9 @@ final class Source {
     @Option(
             names = "--from",
             paramLabel = "URL",
-            description = "Object store to read instead of the cluster's own: s3://BUCKET/PREFIX, or an absolute path"
-                    + " on the brokers. The brokers use their own S3 endpoint and credentials, and write nothing there.")
+            description =
+                    "Object store to read instead of the cluster's own: s3://BUCKET/PREFIX, or an absolute path"
+                            + " on the brokers. The brokers use their own S3 endpoint and credentials, and write nothing there.")
     private String from = "";
 
     /** Returns an empty string for the cluster's own store. */

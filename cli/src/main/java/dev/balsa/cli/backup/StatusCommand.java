@@ -10,11 +10,14 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "status",
-        description = "Shows the schedule, the newest backup, the scrub, and the running and recent backups and restores.",
+        description =
+                "Shows the schedule, the newest backup, the scrub, and the running and recent backups and restores.",
         footer = {"", "Examples:", "  balsa backup status", "  balsa backup status --wait"})
 final class StatusCommand extends AdminCommand {
 
-    @Option(names = "--wait", description = "First wait for the newest job to end, and fail if it has failed or is partial.")
+    @Option(
+            names = "--wait",
+            description = "First wait for the newest job to end, and fail if it has failed or is partial.")
     private boolean wait;
 
     @Override

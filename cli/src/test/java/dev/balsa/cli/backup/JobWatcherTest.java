@@ -76,12 +76,18 @@ class JobWatcherTest {
                 () -> status(job("own", Kind.DRY_RUN, State.COMPLETE, "early", "late")),
                 job("own", Kind.DRY_RUN, State.RUNNING, "early")));
 
-        assertEquals(List.of("warning: early", "warning: late"), err.toString().lines().toList());
-        assertEquals("dry run of b has passed; nothing was restored", out.toString().strip());
+        assertEquals(
+                List.of("warning: early", "warning: late"),
+                err.toString().lines().toList());
+        assertEquals(
+                "dry run of b has passed; nothing was restored", out.toString().strip());
     }
 
     private void follow(JobWatcher watcher) {
-        Host host = new CommandLine(new Host()).setOut(new PrintWriter(out)).setErr(new PrintWriter(err)).getCommand();
+        Host host = new CommandLine(new Host())
+                .setOut(new PrintWriter(out))
+                .setErr(new PrintWriter(err))
+                .getCommand();
         watcher.follow(new Waiting(""), host.terminal);
     }
 
@@ -91,9 +97,12 @@ class JobWatcherTest {
 
     private static BackupJob job(String id, Kind kind, State state, String... warnings) {
         List<LostRange> lost = state == State.FAILED || state == State.PARTIAL
-                ? List.of(new LostRange("", 0, 0, 0, "x.rows is missing"), new LostRange("t", 1, 100, 200, "y.log is corrupt"))
+                ? List.of(
+                        new LostRange("", 0, 0, 0, "x.rows is missing"),
+                        new LostRange("t", 1, 100, 200, "y.log is corrupt"))
                 : List.of();
         String error = state == State.FAILED ? "no space" : "";
-        return new BackupJob(id, kind, state, "b", 0, "", 0, 0, 0, 0, error, List.of(warnings), lost, lost.isEmpty() ? 0 : 5);
+        return new BackupJob(
+                id, kind, state, "b", 0, "", 0, 0, 0, 0, error, List.of(warnings), lost, lost.isEmpty() ? 0 : 5);
     }
 }

@@ -93,7 +93,11 @@ public final class BackupAdmin {
             throw new IllegalArgumentException("the name of the topic to restore is empty");
         }
         return startRestore(
-                RestoreBackupRequest.newBuilder().setBackupId(backupId).setTopic(topic).setNewName(newName), options);
+                RestoreBackupRequest.newBuilder()
+                        .setBackupId(backupId)
+                        .setTopic(topic)
+                        .setNewName(newName),
+                options);
     }
 
     private static RestoreOptions options(int replicationFactor, Map<String, String> configs) {
@@ -153,7 +157,9 @@ public final class BackupAdmin {
                 BackupServiceGrpc.getListBackupsMethod(),
                 ListBackupsRequest.newBuilder().setSourceUrl(sourceUrl).build());
         return new BackupListing(
-                response.getBackupsList().stream().map(BackupMessages::description).toList(),
+                response.getBackupsList().stream()
+                        .map(BackupMessages::description)
+                        .toList(),
                 BackupMessages.problems(response.getProblemsList()),
                 response.getClusterId());
     }
@@ -167,7 +173,10 @@ public final class BackupAdmin {
     public BackupContents describe(String backupId, String sourceUrl) {
         return BackupMessages.contents(calls.call(
                 BackupServiceGrpc.getDescribeBackupMethod(),
-                DescribeBackupRequest.newBuilder().setBackupId(backupId).setSourceUrl(sourceUrl).build()));
+                DescribeBackupRequest.newBuilder()
+                        .setBackupId(backupId)
+                        .setSourceUrl(sourceUrl)
+                        .build()));
     }
 
     /**

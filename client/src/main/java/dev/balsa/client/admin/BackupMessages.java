@@ -43,7 +43,11 @@ final class BackupMessages {
     private static List<LostRange> lost(List<dev.balsa.proto.v1.LostRange> messages) {
         return messages.stream()
                 .map(range -> new LostRange(
-                        range.getTopic(), range.getPartition(), range.getStartOffset(), range.getEndOffset(), range.getCause()))
+                        range.getTopic(),
+                        range.getPartition(),
+                        range.getStartOffset(),
+                        range.getEndOffset(),
+                        range.getCause()))
                 .toList();
     }
 

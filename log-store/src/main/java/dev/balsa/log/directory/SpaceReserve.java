@@ -85,7 +85,11 @@ public final class SpaceReserve {
     /** Free bytes above the read-only threshold; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
     public long availableBytes() {
         long usable = usableBytes;
-        return readOnly ? 0 : usable == Long.MAX_VALUE ? usable : Math.max(0, usable - pendingBytes.getAsLong() - reserveBytes - headroomBytes());
+        return readOnly
+                ? 0
+                : usable == Long.MAX_VALUE
+                        ? usable
+                        : Math.max(0, usable - pendingBytes.getAsLong() - reserveBytes - headroomBytes());
     }
 
     /** Whether more is free than a restart and the state database need. Thread-safe. */

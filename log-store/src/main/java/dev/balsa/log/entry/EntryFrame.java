@@ -304,7 +304,9 @@ public final class EntryFrame {
         int claimed = header.recordCount();
         int records = bytes.getInt(at + BATCH_RECORD_COUNT_AT);
         int lastOffsetDelta = bytes.getInt(at + BATCH_LAST_OFFSET_DELTA_AT);
-        if ((header.isGap() ? records != 0 : records < minRecords) || records > claimed || lastOffsetDelta != claimed - 1) {
+        if ((header.isGap() ? records != 0 : records < minRecords)
+                || records > claimed
+                || lastOffsetDelta != claimed - 1) {
             return "has " + records + " records up to offset delta " + lastOffsetDelta + ", its entry's header claims "
                     + claimed;
         }

@@ -105,7 +105,8 @@ public final class DetachedSegment {
     /** As {@link ScannedSegment#outline}. */
     public static Optional<ScannedSegment.Outline> outline(byte[] indexFile) {
         try {
-            SegmentSummary summary = IndexFile.decode(ByteBuffer.wrap(indexFile)).summary();
+            SegmentSummary summary =
+                    IndexFile.decode(ByteBuffer.wrap(indexFile)).summary();
             return Optional.of(new ScannedSegment.Outline(
                     summary.header().encode(), summary.header().baseIndex(), summary.lastIndex()));
         } catch (CorruptMetadataException unusable) {

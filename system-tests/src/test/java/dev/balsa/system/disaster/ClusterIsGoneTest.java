@@ -86,7 +86,9 @@ class ClusterIsGoneTest {
             shop = open;
             lostClusterId = admin.describeCluster().clusterId();
             topicIds = new HashMap<>();
-            admin.listTopics().forEach(topic -> topicIds.put(topic.name(), admin.describeTopic(topic.name()).topicId()));
+            admin.listTopics()
+                    .forEach(topic -> topicIds.put(
+                            topic.name(), admin.describeTopic(topic.name()).topicId()));
             shop.compactProfiles();
             shop.workOneDay();
             older = new Backup(backUp(lost, admin), shop.ends());
@@ -133,16 +135,17 @@ class ClusterIsGoneTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        ".*/markers/.*",
-        "old/backups/.*",
-        ".*\\.contents",
-        ".*\\.metadata",
-        ".*\\.rows",
-        ".*\\.partition",
-        "old/backup-copies/.*|.*\\.copy",
-        ".*\\.idx",
-    })
+    @ValueSource(
+            strings = {
+                ".*/markers/.*",
+                "old/backups/.*",
+                ".*\\.contents",
+                ".*\\.metadata",
+                ".*\\.rows",
+                ".*\\.partition",
+                "old/backup-copies/.*|.*\\.copy",
+                ".*\\.idx",
+            })
     void objectsWithoutRecordsAreNotMissed(String pattern) throws Exception {
         remove(keys(pattern));
         assertRestoresExactly(newest);
@@ -223,7 +226,9 @@ class ClusterIsGoneTest {
         List<Gap> gaps = gaps(restorePartially());
         assertEquals(
                 List.of(new Gap(
-                        PROFILES, range(PROFILES, keys.getFirst()).startOffset(), range(PROFILES, keys.getLast()).endOffset())),
+                        PROFILES,
+                        range(PROFILES, keys.getFirst()).startOffset(),
+                        range(PROFILES, keys.getLast()).endOffset())),
                 gaps);
         assertResumes(newest.ends(), newest.ends(), gaps);
     }
@@ -295,7 +300,12 @@ class ClusterIsGoneTest {
             throws Exception {
         runbook.follow("Resume service", ExitCode.OK);
         assertEquals(groupOffsets, admin.groups().committed(Shop.GROUP));
-        admin.configs().alter(ConfigAdmin.Scope.GROUP, "workers", Map.of("share.isolation.level", "read_committed"), List.of());
+        admin.configs()
+                .alter(
+                        ConfigAdmin.Scope.GROUP,
+                        "workers",
+                        Map.of("share.isolation.level", "read_committed"),
+                        List.of());
         ends.forEach((partition, end) -> {
             assertEquals(end, admin.listOffset(partition, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED));
             List<Item> expected = shop.committed(partition, end).stream()
@@ -304,8 +314,15 @@ class ClusterIsGoneTest {
                     .toList();
             assertEquals(expected, Readers.balsa(cluster.bootstrap(), partition, end), partition::toString);
             assertEquals(expected, Readers.kafka(cluster.kafkaBootstrap(), partition, end), partition::toString);
-            if (!expected.isEmpty() && gaps.stream().anyMatch(gap -> gap.partition().equals(partition))) {
-                assertEquals(expected, Readers.queue(cluster.bootstrap(), "workers", partition, expected.getLast().offset()));
+            if (!expected.isEmpty()
+                    && gaps.stream().anyMatch(gap -> gap.partition().equals(partition))) {
+                assertEquals(
+                        expected,
+                        Readers.queue(
+                                cluster.bootstrap(),
+                                "workers",
+                                partition,
+                                expected.getLast().offset()));
             }
         });
     }
@@ -316,7 +333,8 @@ class ClusterIsGoneTest {
 
     private static List<Gap> gaps(List<LostRange> lost) {
         return lost.stream()
-                .map(range -> new Gap(new TopicPartition(range.topic(), range.partition()), range.startOffset(), range.endOffset()))
+                .map(range -> new Gap(
+                        new TopicPartition(range.topic(), range.partition()), range.startOffset(), range.endOffset()))
                 .toList();
     }
 
@@ -358,7 +376,11 @@ class ClusterIsGoneTest {
 
     private void remove(List<String> keys) {
         for (String key : keys) {
-            removed.put(key, bucket.getObjectAsBytes(request -> request.bucket(S3Server.BUCKET).key(key)).asByteArray());
+            removed.put(
+                    key,
+                    bucket.getObjectAsBytes(
+                                    request -> request.bucket(S3Server.BUCKET).key(key))
+                            .asByteArray());
             bucket.deleteObject(request -> request.bucket(S3Server.BUCKET).key(key));
         }
         survivors = objects();
@@ -366,7 +388,11 @@ class ClusterIsGoneTest {
 
     /** Each has its size, content hash and time of modification. */
     private static List<S3Object> objects() {
-        return bucket.listObjectsV2Paginator(request -> request.bucket(S3Server.BUCKET).prefix(OLD + "/")).contents().stream()
+        return bucket
+                .listObjectsV2Paginator(
+                        request -> request.bucket(S3Server.BUCKET).prefix(OLD + "/"))
+                .contents()
+                .stream()
                 .filter(object -> !object.key().endsWith("/"))
                 .toList();
     }
@@ -383,7 +409,8 @@ class ClusterIsGoneTest {
                 "transaction.state.log.num.partitions=1",
                 "log.retention.check.interval.ms=200"));
         s3.brokerOptions(prefix).forEach((key, value) -> configs.add(key + "=" + value));
-        ProcessCluster cluster = ProcessCluster.in(HOME.resolve(name), 1, configs).environment(s3.environment());
+        ProcessCluster cluster =
+                ProcessCluster.in(HOME.resolve(name), 1, configs).environment(s3.environment());
         cluster.up();
         return cluster;
     }

@@ -54,7 +54,11 @@ final class Readers {
             consumer.seekToBeginning(List.of(assigned));
             eventually().until(() -> {
                 for (var record : consumer.poll(POLL)) {
-                    items.add(new Item(record.offset(), record.timestamp(), record.key(), record.value().hashCode()));
+                    items.add(new Item(
+                            record.offset(),
+                            record.timestamp(),
+                            record.key(),
+                            record.value().hashCode()));
                 }
                 return consumer.position(assigned) >= endOffset;
             });
@@ -101,6 +105,9 @@ final class Readers {
     }
 
     static ConditionFactory eventually() {
-        return Awaitility.await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(5)).pollInSameThread();
+        return Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(5))
+                .pollInSameThread();
     }
 }

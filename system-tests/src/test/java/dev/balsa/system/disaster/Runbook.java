@@ -38,7 +38,8 @@ final class Runbook {
     Runbook(Path directory, String bootstrap, String oldUrl, String lostClusterId) throws IOException {
         variables = Files.writeString(directory.resolve("variables"), "");
         output = directory.resolve("output");
-        environment = Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId);
+        environment =
+                Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId);
         Matcher page = HEADING_OR_BLOCK.matcher(Files.readString(Path.of("../docs/guides/cluster-is-gone.md")));
         String heading = "";
         while (page.find()) {
@@ -56,7 +57,8 @@ final class Runbook {
         String script = Objects.requireNonNull(sections.get(heading), heading).strip() + " " + String.join(" ", flags);
         List<String> command = new ArrayList<>(List.of("bash", "-c", PRELUDE + script, variables.toString()));
         command.addAll(ProcessCluster.launcher());
-        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
         builder.environment().remove("BALSA_PROFILE");
         builder.environment().putAll(environment);
         Process shell = builder.start();

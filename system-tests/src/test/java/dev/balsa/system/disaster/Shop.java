@@ -76,7 +76,8 @@ final class Shop implements AutoCloseable {
             }
         }
         admin.alterTopic(PROFILES.topic(), Map.of("max.compaction.lag.ms", "100"), List.of());
-        Readers.eventually().until(() -> Readers.balsa(bootstrap, PROFILES, end(PROFILES)).size() == FIRST_PROFILES);
+        Readers.eventually()
+                .until(() -> Readers.balsa(bootstrap, PROFILES, end(PROFILES)).size() == FIRST_PROFILES);
         admin.alterTopic(PROFILES.topic(), Map.of(), List.of("max.compaction.lag.ms"));
     }
 
@@ -92,11 +93,12 @@ final class Shop implements AutoCloseable {
         }
         try (var consumer = Readers.consumer(bootstrap, Map.of("group.id", GROUP))) {
             consumer.assign(PARTITIONS);
-            consumer.commitSync(
-                    PARTITIONS.stream().collect(Collectors.toMap(Function.identity(), p -> new OffsetAndMetadata(end(p)))));
+            consumer.commitSync(PARTITIONS.stream()
+                    .collect(Collectors.toMap(Function.identity(), p -> new OffsetAndMetadata(end(p)))));
         }
         Readers.eventually().until(() -> {
-            ReplicationDescription.Tiering tiering = admin.describeReplication(LEDGER.topic()).getFirst().tiering();
+            ReplicationDescription.Tiering tiering =
+                    admin.describeReplication(LEDGER.topic()).getFirst().tiering();
             return tiering != null && tiering.localStartOffset() > end(LEDGER) - SEGMENT_RECORDS;
         });
     }
@@ -140,7 +142,8 @@ final class Shop implements AutoCloseable {
 
     private static Item send(BalsaProducer<String, String> producer, TopicPartition to, String key, String value)
             throws ExecutionException, InterruptedException {
-        var sent = producer.send(new ProducerRecord<>(to.topic(), to.partition(), key, value)).get();
+        var sent = producer.send(new ProducerRecord<>(to.topic(), to.partition(), key, value))
+                .get();
         return new Item(sent.offset(), sent.timestamp(), key, value.hashCode());
     }
 

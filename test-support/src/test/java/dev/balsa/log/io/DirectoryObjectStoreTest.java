@@ -74,7 +74,8 @@ class DirectoryObjectStoreTest {
         };
         ObjectStore store = store(readOnly, ROOT, 0);
 
-        assertEquals(List.of(new ObjectStore.Listed("a/b", 1)), store.list("a/", "").objects());
+        assertEquals(
+                List.of(new ObjectStore.Listed("a/b", 1)), store.list("a/", "").objects());
         assertArrayEquals(new byte[] {7}, store.get("a/b", 0, 10));
     }
 

@@ -37,7 +37,7 @@ import java.util.regex.Pattern;
 public final class BackupApi {
     private static final Pattern BACKUP_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,63}");
     private static final int MAX_REQUEST_ID_CHARS = 64;
- private static final int MAX_URL_CHARS = 1_024;
+    private static final int MAX_URL_CHARS = 1_024;
 
     /** Executes valid requests. Thread-safe and non-blocking. */
     public interface Operations {
@@ -45,9 +45,9 @@ public final class BackupApi {
 
         CompletableFuture<ListBackupsResponse> list(String sourceUrl);
 
- CompletableFuture<DescribeBackupResponse> describe(DescribeBackupRequest request);
+        CompletableFuture<DescribeBackupResponse> describe(DescribeBackupRequest request);
 
- CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick);
+        CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick);
 
         CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request);
 
@@ -103,7 +103,7 @@ public final class BackupApi {
         return access.ifAllowed(context, AclOperation.ALTER, Resource.CLUSTER, () -> {
             checkBackupId(request.getBackupId());
             checkSourceUrl(request.getSourceUrl());
- return operations.verify(request);
+            return operations.verify(request);
         });
     }
 
@@ -122,8 +122,8 @@ public final class BackupApi {
         return audited(context, action.strip(), () -> {
             checkBackupId(request.getBackupId());
             checkRequestId(request.getRequestId());
- checkSourceUrl(request.getSourceUrl());
- // The request goes into the metadata log, so its size must be bounded.
+            checkSourceUrl(request.getSourceUrl());
+            // The request goes into the metadata log, so its size must be bounded.
             RestoreBackupRequest known = request.toBuilder()
                     .setUnknownFields(UnknownFieldSet.getDefaultInstance())
                     .build();
@@ -159,7 +159,9 @@ public final class BackupApi {
         try {
             var _ = StoreUrls.store(url);
         } catch (IllegalArgumentException e) {
-            throw Failures.invalid("the store to read from is invalid: " + e.getMessage() + "; use file:/PATH or s3://BUCKET/PREFIX").toException();
+            throw Failures.invalid("the store to read from is invalid: " + e.getMessage()
+                            + "; use file:/PATH or s3://BUCKET/PREFIX")
+                    .toException();
         }
     }
 

@@ -179,8 +179,7 @@ public final class ConfigApi {
             OptionDefinition option = DynamicOptions.ALL.get(name);
             if (option != null
                     && option.hasEffect()
-                    && (name.startsWith(GroupOptions.BROKER_PREFIX)
-                            || DynamicOptions.OF_BACKUPS.contains(name))
+                    && (name.startsWith(GroupOptions.BROKER_PREFIX) || DynamicOptions.OF_BACKUPS.contains(name))
                     && !scope.equals(ConfigScope.CLUSTER)) {
                 throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
                         .toException();

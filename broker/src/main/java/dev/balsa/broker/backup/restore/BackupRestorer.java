@@ -57,14 +57,22 @@ public record BackupRestorer(RestoreDependencies dependencies) implements Restor
                             .whenComplete((salvaged, error) -> {
                                 if (error == null) {
                                     // Only the job may stage objects.
-                                    firstStep.complete(salvaged.isEmpty() ? RestoreStep.RESTORE_STEP_SETTINGS : RestoreStep.RESTORE_STEP_CHECK);
+                                    firstStep.complete(
+                                            salvaged.isEmpty()
+                                                    ? RestoreStep.RESTORE_STEP_SETTINGS
+                                                    : RestoreStep.RESTORE_STEP_CHECK);
                                 } else if (RetriedTasks.isPermanent(Futures.failure(error))) {
                                     firstStep.completeExceptionally(error);
                                 } else {
                                     firstStep.complete(RestoreStep.RESTORE_STEP_CHECK);
                                 }
                             });
-                    return firstStep.thenApply(step -> start(job.toBuilder().setOmittedSchedule(RestoreChecks.omittedSchedule(plan, image)).build(), plan, step));
+                    return firstStep.thenApply(step -> start(
+                            job.toBuilder()
+                                    .setOmittedSchedule(RestoreChecks.omittedSchedule(plan, image))
+                                    .build(),
+                            plan,
+                            step));
                 }))
                 .exceptionallyCompose(error -> Futures.failed(RestoreRunner.withRemedy(Futures.failure(error))));
     }

@@ -43,8 +43,7 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
             return tasks.forEach(
                     objects,
                     1,
-                    object -> tasks.onStore(
-                                    store -> split(store.read(object, CoordinatorRows.parser()), topic))
+                    object -> tasks.onStore(store -> split(store.read(object, CoordinatorRows.parser()), topic))
                             .thenCompose(parts -> tasks.forEach(
                                     List.copyOf(parts.entrySet()),
                                     RestoreTasks.PARALLELISM,

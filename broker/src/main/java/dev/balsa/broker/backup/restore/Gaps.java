@@ -22,7 +22,8 @@ final class Gaps {
     private Gaps() {}
 
     /** Returns at least {@code minEntries} consecutive entries that cover the offsets. */
-    static List<Entry> entries(long firstIndex, long minEntries, int term, long startOffset, long endOffset, long appendTimeMs) {
+    static List<Entry> entries(
+            long firstIndex, long minEntries, int term, long startOffset, long endOffset, long appendTimeMs) {
         List<Entry> entries = new ArrayList<>();
         for (long offset = startOffset; offset < endOffset || entries.size() < minEntries; ) {
             int count = (int) Math.min(Integer.MAX_VALUE, endOffset - offset);
@@ -39,13 +40,21 @@ final class Gaps {
     /** Replaces a chunk of a description by as many entries, since the producer state depends on their number. */
     static byte[] chunk(PartitionBackup backup, int number) throws IOException {
         BackupChunk lost = backup.getChunks(number);
-        long firstIndex = number == 0 ? backup.getFirstIndex() : backup.getChunks(number - 1).getEnd();
+        long firstIndex = number == 0
+                ? backup.getFirstIndex()
+                : backup.getChunks(number - 1).getEnd();
         long startOffset = number == 0
                 ? backup.getFirstOffset()
                 : NeededObject.lastEntry(backup.getChunks(number - 1)).nextOffset();
         EntryHeader last = NeededObject.lastEntry(lost);
         var frames = new ByteArrayOutputStream();
-        entries(firstIndex, lost.getEnd() - firstIndex, last.term(), startOffset, last.nextOffset(), last.appendTimeMs())
+        entries(
+                        firstIndex,
+                        lost.getEnd() - firstIndex,
+                        last.term(),
+                        startOffset,
+                        last.nextOffset(),
+                        last.appendTimeMs())
                 .forEach(entry -> frames.writeBytes(entry.frame()));
         return frames.toByteArray();
     }
@@ -54,7 +63,8 @@ final class Gaps {
     static PrefixBackup without(PrefixBackup prefix, Set<BackupChunk> lost) {
         PrefixBackup.Builder kept = prefix.toBuilder().clearChunks().clearFiles();
         prefix.getChunksList().stream().filter(chunk -> !lost.contains(chunk)).forEach(kept::addChunks);
-        NavigableSet<Long> ends = kept.getChunksList().stream().map(BackupChunk::getEnd).collect(Collectors.toCollection(TreeSet::new));
+        NavigableSet<Long> ends =
+                kept.getChunksList().stream().map(BackupChunk::getEnd).collect(Collectors.toCollection(TreeSet::new));
         long baseOffset = 0;
         for (PrefixBackup.File file : prefix.getFilesList()) {
             Long end = ends.floor(file.getNextOffset());

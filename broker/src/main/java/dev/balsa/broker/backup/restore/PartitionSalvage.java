@@ -58,7 +58,8 @@ final class PartitionSalvage {
     private boolean isChanged;
     private Optional<String> descriptionDamage = Optional.empty();
 
-    PartitionSalvage(Salvage salvage, RestoreTasks tasks, RestoreBackupRequest request, RestorePlan.Partition partition) {
+    PartitionSalvage(
+            Salvage salvage, RestoreTasks tasks, RestoreBackupRequest request, RestorePlan.Partition partition) {
         this.salvage = salvage;
         this.tasks = tasks;
         this.request = request;
@@ -76,11 +77,13 @@ final class PartitionSalvage {
     }
 
     CompletableFuture<Result> run() {
-        NeededObject description = NeededObject.description(topic(), partition.id().partition(), partition.summary());
+        NeededObject description =
+                NeededObject.description(topic(), partition.id().partition(), partition.summary());
         return tasks.onStore(store -> store.damage(description.object(), /* reads= */ true))
-                .thenCompose(damage -> listSegments(damage.isPresent()).thenCompose(listed -> damage.isEmpty()
-                        ? tasks.onStore(partition::read).thenCompose(backup -> salvage(backup, listed))
-                        : withoutDescription(description, damage.get(), listed)));
+                .thenCompose(damage -> listSegments(damage.isPresent())
+                        .thenCompose(listed -> damage.isEmpty()
+                                ? tasks.onStore(partition::read).thenCompose(backup -> salvage(backup, listed))
+                                : withoutDescription(description, damage.get(), listed)));
     }
 
     /** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
@@ -88,32 +91,39 @@ final class PartitionSalvage {
         if (!request.getPastBackup() && !isDescriptionLost) {
             return CompletableFuture.completedFuture(List.of());
         }
-        String folder = ObjectKeys.ofOwner(partition.summary().getDescription().getKey()).topics() + name() + "/";
-        return tasks.onStore(store -> new ObjectRebuild(store.source()).segments(folder, topic())).thenApply(all -> {
-            List<NeededObject> usable = all.stream()
-                    .filter(segment -> request.getPastBackup() || segment.endOffset() <= endOffset())
-                    .toList();
-            long knownOffset = isDescriptionLost ? partition.summary().getStartOffset() : endOffset();
-            if (usable.stream().allMatch(segment -> segment.endOffset() <= knownOffset)) {
-                return List.of();
-            }
-            if (!partition.topic().isTiered()) {
-                salvage.warn("the store has more records of " + topic() + ", which only a tiered topic can have;"
-                        + " restore it with --config remote.storage.enable=true");
-                return List.of();
-            }
-            return usable;
-        });
+        String folder = ObjectKeys.ofOwner(partition.summary().getDescription().getKey())
+                        .topics() + name() + "/";
+        return tasks.onStore(store -> new ObjectRebuild(store.source()).segments(folder, topic()))
+                .thenApply(all -> {
+                    List<NeededObject> usable = all.stream()
+                            .filter(segment -> request.getPastBackup() || segment.endOffset() <= endOffset())
+                            .toList();
+                    long knownOffset = isDescriptionLost ? partition.summary().getStartOffset() : endOffset();
+                    if (usable.stream().allMatch(segment -> segment.endOffset() <= knownOffset)) {
+                        return List.of();
+                    }
+                    if (!partition.topic().isTiered()) {
+                        salvage.warn(
+                                "the store has more records of " + topic() + ", which only a tiered topic can have;"
+                                        + " restore it with --config remote.storage.enable=true");
+                        return List.of();
+                    }
+                    return usable;
+                });
     }
 
     /** The chunks are of no use without the transactions and the structure that the description had. */
-    private CompletableFuture<Result> withoutDescription(NeededObject description, String damage, List<NeededObject> listed) {
+    private CompletableFuture<Result> withoutDescription(
+            NeededObject description, String damage, List<NeededObject> listed) {
         descriptionDamage = Optional.of(damage);
         long startOffset = listed.isEmpty() ? endOffset() : description.startOffset();
-        var empty = new CapturedState(List.of(), List.of(), CompactionState.NONE, RemoteSegments.NONE, SavedQueues.NONE);
+        var empty =
+                new CapturedState(List.of(), List.of(), CompactionState.NONE, RemoteSegments.NONE, SavedQueues.NONE);
         isChanged = true;
         return Futures.attempt(() -> {
-                    salvage.lose(description.lost(damage).toBuilder().setEndOffset(startOffset).build());
+                    salvage.lose(description.lost(damage).toBuilder()
+                            .setEndOffset(startOffset)
+                            .build());
                     return tasks.requireOwnStore("leave out lost records");
                 })
                 .thenCompose(_ -> tasks.onStore(_ -> PartitionBackup.newBuilder()
@@ -140,10 +150,14 @@ final class PartitionSalvage {
                             .skip(2L * state.remote().segments().size())
                             .toList();
                     return requireTiering(continues || !state.remote().isEmpty())
-                            .thenCompose(_ -> checkSegments(backup, state.remote().segments(), decoded.objects))
+                            .thenCompose(
+                                    _ -> checkSegments(backup, state.remote().segments(), decoded.objects))
                             .thenCompose(_ -> continues
                                     ? continueThrough(listed, backup, state, chunks)
-                                    : tasks.forEach(chunks, RestoreTasks.PARALLELISM, chunk -> checkChunk(backup, chunk))
+                                    : tasks.forEach(
+                                                    chunks,
+                                                    RestoreTasks.PARALLELISM,
+                                                    chunk -> checkChunk(backup, chunk))
                                             .thenCompose(_ -> finish(backup, state, state.aborted())));
                 });
     }
@@ -152,7 +166,8 @@ final class PartitionSalvage {
         if (!hasSegments) {
             return CompletableFuture.completedFuture(null);
         }
-        boolean wasTiered = Boolean.parseBoolean(partition.topic().configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
+        boolean wasTiered =
+                Boolean.parseBoolean(partition.topic().configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
         return wasTiered && !partition.topic().isTiered()
                 ? Futures.failed(Failure.of(
                         ErrorReason.INVALID_CONFIG,
@@ -161,21 +176,31 @@ final class PartitionSalvage {
                 : tasks.requireOwnStore("keep the tiered segments of " + topic());
     }
 
-    private CompletableFuture<Void> checkSegments(PartitionBackup backup, List<RemoteSegment> remote, List<NeededObject> objects) {
+    private CompletableFuture<Void> checkSegments(
+            PartitionBackup backup, List<RemoteSegment> remote, List<NeededObject> objects) {
         remote.forEach(segment -> segments.add(new SourceSegment(segment, backup.getObjects(2 * segments.size()))));
         return tasks.forEach(IntStream.range(0, remote.size()).boxed().toList(), RestoreTasks.PARALLELISM, i -> {
             NeededObject needed = objects.get(2 * i);
-            
+
             // Neighbors can overlap, and a read takes the first segment that has its offset.
-            long startOffset = Math.max(needed.startOffset(), i == 0 ? 0 : remote.get(i - 1).extent().nextOffset());
-            return damage(needed).thenCompose(damage -> damage.isEmpty()
-                    ? CompletableFuture.completedFuture(null)
-                    : replaceSegment(remote.get(i), needed, needed.lost(damage.get()).toBuilder().setStartOffset(startOffset).build())
-                            .thenApply(replacement -> segments.set(i, replacement)));
+            long startOffset = Math.max(
+                    needed.startOffset(),
+                    i == 0 ? 0 : remote.get(i - 1).extent().nextOffset());
+            return damage(needed)
+                    .thenCompose(damage -> damage.isEmpty()
+                            ? CompletableFuture.completedFuture(null)
+                            : replaceSegment(
+                                            remote.get(i),
+                                            needed,
+                                            needed.lost(damage.get()).toBuilder()
+                                                    .setStartOffset(startOffset)
+                                                    .build())
+                                    .thenApply(replacement -> segments.set(i, replacement)));
         });
     }
 
-    private CompletableFuture<SourceSegment> replaceSegment(RemoteSegment segment, NeededObject needed, LostRange range) {
+    private CompletableFuture<SourceSegment> replaceSegment(
+            RemoteSegment segment, NeededObject needed, LostRange range) {
         isChanged = true;
         return tasks.onStore(store -> store.rebuildSegment(name() + "/" + range.getStartOffset(), needed.object()))
                 .thenCompose(rebuilt -> Futures.attempt(() -> {
@@ -184,16 +209,21 @@ final class PartitionSalvage {
                     }
                     salvage.lose(range);
                     return tasks.onStore(store -> SourceSegment.gap(
-                            store, name(), range.getStartOffset(), range.getEndOffset(), segment.extent().lastAppendTimeMs()));
+                            store,
+                            name(),
+                            range.getStartOffset(),
+                            range.getEndOffset(),
+                            segment.extent().lastAppendTimeMs()));
                 }));
     }
 
     private CompletableFuture<?> checkChunk(PartitionBackup backup, NeededObject chunk) {
-        return damage(chunk).thenCompose(damage -> damage.isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : rebuild(chunk, damage.get(), chunk.startOffset())
-                        .thenCompose(content -> tasks.requireOwnStore("replace " + chunk.key())
-                                .thenCompose(_ -> replace(backup, chunk, content))));
+        return damage(chunk)
+                .thenCompose(damage -> damage.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : rebuild(chunk, damage.get(), chunk.startOffset())
+                                .thenCompose(content -> tasks.requireOwnStore("replace " + chunk.key())
+                                        .thenCompose(_ -> replace(backup, chunk, content))));
     }
 
     private CompletableFuture<Void> replace(PartitionBackup backup, NeededObject chunk, Optional<ByteString> content) {
@@ -217,15 +247,17 @@ final class PartitionSalvage {
         return tasks.onStore(store -> store.damage(chunk.object(), /* reads= */ true))
                 .thenCompose(damage -> damage.isPresent()
                         ? rebuild(chunk, damage.get(), fromOffset)
-                        : tasks.onStore(store ->
-                                Optional.of(UnsafeByteOperations.unsafeWrap(StoredObjects.read(store.source(), chunk.object())))));
+                        : tasks.onStore(store -> Optional.of(
+                                UnsafeByteOperations.unsafeWrap(StoredObjects.read(store.source(), chunk.object())))));
     }
 
     private CompletableFuture<Optional<ByteString>> rebuild(NeededObject chunk, String damage, long fromOffset) {
         return tasks.onStore(store -> new ObjectRebuild(store.source()).content(chunk))
                 .thenCompose(content -> Futures.of(() -> {
                     if (content.isEmpty()) {
-                        salvage.lose(chunk.lost(damage).toBuilder().setStartOffset(fromOffset).build());
+                        salvage.lose(chunk.lost(damage).toBuilder()
+                                .setStartOffset(fromOffset)
+                                .build());
                     }
                     return content;
                 }));
@@ -271,7 +303,10 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<Result> continueThrough(
-            List<NeededObject> listed, PartitionBackup backup, ProducerStateStore.Saved state, List<NeededObject> chunks) {
+            List<NeededObject> listed,
+            PartitionBackup backup,
+            ProducerStateStore.Saved state,
+            List<NeededObject> chunks) {
         isChanged = true;
         var replay = new TransactionReplay(
                 state.aborted(),
@@ -283,7 +318,8 @@ final class PartitionSalvage {
                 .thenCompose(continued -> finish(continued.build(), state, replay.aborted()));
     }
 
-    private CompletableFuture<Result> finish(PartitionBackup backup, ProducerStateStore.Saved state, List<AbortedChunk> aborted) {
+    private CompletableFuture<Result> finish(
+            PartitionBackup backup, ProducerStateStore.Saved state, List<AbortedChunk> aborted) {
         PartitionBackup.Builder salvaged = backup.toBuilder().clearObjects();
         if (backup.hasPrefix()) {
             salvaged.setPrefix(Gaps.without(backup.getPrefix(), lostOfPrefix));
@@ -291,17 +327,25 @@ final class PartitionSalvage {
         segments.stream().flatMap(SourceSegment::objects).forEach(salvaged::addObjects);
         int tiered = salvaged.getObjectsCount();
         Stream.concat(
-                        backup.hasPrefix() ? salvaged.getPrefixBuilder().getChunksBuilderList().stream() : Stream.empty(),
+                        backup.hasPrefix()
+                                ? salvaged.getPrefixBuilder().getChunksBuilderList().stream()
+                                : Stream.empty(),
                         salvaged.getChunksBuilderList().stream())
                 .forEach(chunk -> {
                     salvaged.addObjects(replaced.getOrDefault(chunk.getObject(), backup.getObjects(chunk.getObject())));
                     chunk.setObject(salvaged.getObjectsCount() - 1);
                 });
-        long localBytes = salvaged.getObjectsList().stream().skip(tiered).mapToLong(StoredObject::getSizeBytes).sum();
-        long tieredBytes = salvaged.getObjectsList().stream().limit(tiered).mapToLong(StoredObject::getSizeBytes).sum();
+        long localBytes = salvaged.getObjectsList().stream()
+                .skip(tiered)
+                .mapToLong(StoredObject::getSizeBytes)
+                .sum();
+        long tieredBytes = salvaged.getObjectsList().stream()
+                .limit(tiered)
+                .mapToLong(StoredObject::getSizeBytes)
+                .sum();
         if (!isChanged) {
-            return CompletableFuture.completedFuture(
-                    new Result(partition.summary().getDescription(), localBytes, tieredBytes, backup.getMaxBatchBytes()));
+            return CompletableFuture.completedFuture(new Result(
+                    partition.summary().getDescription(), localBytes, tieredBytes, backup.getMaxBatchBytes()));
         }
         var captured = new CapturedState(
                 aborted,
@@ -309,7 +353,9 @@ final class PartitionSalvage {
                 state.compaction(),
                 RemoteSegments.of(segments.stream().map(SourceSegment::segment).toList(), backup.getStartOffset()),
                 state.queues());
-        long entryCount = backup.getChunksCount() == 0 ? 0 : backup.getChunksList().getLast().getEnd() - backup.getFirstIndex();
+        long entryCount = backup.getChunksCount() == 0
+                ? 0
+                : backup.getChunksList().getLast().getEnd() - backup.getFirstIndex();
         PartitionBackup built = salvaged.build();
         return tasks.onStore(store -> store.stage(
                         name() + "/description",

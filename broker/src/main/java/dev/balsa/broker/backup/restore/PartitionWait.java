@@ -90,7 +90,8 @@ final class PartitionWait {
                     throw SpaceCheck.failure(id + ": " + replica.getError()).toException();
                 }
             }
-            if (led.contains(group) && replicas.stream().noneMatch(replica -> replica.getError().isEmpty())) {
+            if (led.contains(group)
+                    && replicas.stream().noneMatch(replica -> replica.getError().isEmpty())) {
                 doneBytes += partition.summary().getSizeBytes();
                 continue;
             }

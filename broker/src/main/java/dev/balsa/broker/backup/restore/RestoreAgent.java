@@ -40,11 +40,13 @@ public record RestoreAgent(
         Replicas replicas,
         Supplier<List<RestoreProgress>> building,
         Coordinators groups,
-        TransactionCoordinators transactions, List<LogDirectory> directories, MonotonicClock clock) {
+        TransactionCoordinators transactions,
+        List<LogDirectory> directories,
+        MonotonicClock clock) {
     private static final int MAX_ERRORS = 100;
 
- /** Keeps the sum from overflowing if the free space is unknown. */
- private static final long MAX_ROOM_BYTES = 1L << 55;
+    /** Keeps the sum from overflowing if the free space is unknown. */
+    private static final long MAX_ROOM_BYTES = 1L << 55;
 
     public CompletableFuture<GetRestoreProgressResponse> progress(long metadataVersion) {
         MetadataImage image = metadata.image();
@@ -65,7 +67,8 @@ public record RestoreAgent(
                         .setDoneShare((double) progress.doneBytes() / Math.max(1, progress.totalBytes()));
                 if (!progress.error().isEmpty()) {
                     replica.setError(errors++ < MAX_ERRORS ? progress.error() : "see the logs of its brokers")
-                            .setPermanent(progress.cause() == RestoreProgress.Cause.BACKUP).setLacksSpace(progress.cause() == RestoreProgress.Cause.SPACE);
+                            .setPermanent(progress.cause() == RestoreProgress.Cause.BACKUP)
+                            .setLacksSpace(progress.cause() == RestoreProgress.Cause.SPACE);
                 }
             }
         }

@@ -128,9 +128,11 @@ final class RestoreChecks {
         }
         BackupState own = cluster.metadata().image().backups();
         String clusterId = job.getManifest().getBackup().getClusterId();
-        if (!own.backups().isEmpty() && !clusterId.equals(cluster.objects().keys().clusterId())) {
-            warnings.add("the backup is of cluster " + clusterId + ", and this cluster has backups of its own, of which "
-                    + own.backups().getFirst().getBackup().getBackupId() + " is the newest");
+        if (!own.backups().isEmpty()
+                && !clusterId.equals(cluster.objects().keys().clusterId())) {
+            warnings.add(
+                    "the backup is of cluster " + clusterId + ", and this cluster has backups of its own, of which "
+                            + own.backups().getFirst().getBackup().getBackupId() + " is the newest");
         }
         if (job.getRestore().getPastBackup()) {
             warnings.add("the partitions continue to different times after the backup, so a transaction may lack the"
@@ -171,8 +173,6 @@ final class RestoreChecks {
                 && retentionMs >= 0
                 && ageMs >= retentionMs / RETENTION_DIVISOR;
     }
-
-    
 
     private static <T> Stream<T> entries(RestorePlan plan, Class<T> type) {
         return plan.settings().stream()

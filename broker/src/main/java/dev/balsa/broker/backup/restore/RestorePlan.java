@@ -38,7 +38,9 @@ import java.util.UUID;
  * @param topicIds the new ids, by those in the backup
  * @param settings users, ACLs, quotas and options; empty for a single topic, as are the next two
  */
-record RestorePlan(BackupContents contents, List<RestoreRequest.Topic> topics,
+record RestorePlan(
+        BackupContents contents,
+        List<RestoreRequest.Topic> topics,
         List<Partition> partitions,
         Map<String, UUID> topicIds,
         List<MetadataRecord> settings,
@@ -60,7 +62,9 @@ record RestorePlan(BackupContents contents, List<RestoreRequest.Topic> topics,
     /** The plan has no topics if the backup lacks the requested one. Blocks. */
     static RestorePlan read(RestoreStore store, StoredBackupJob job) throws IOException {
         BackupContents contents = store.read(
-                job.hasSalvagedContents() ? job.getSalvagedContents() : job.getManifest().getContents(),
+                job.hasSalvagedContents()
+                        ? job.getSalvagedContents()
+                        : job.getManifest().getContents(),
                 BackupContents.parser());
         MetadataBackup metadata = store.read(contents.getMetadata(), MetadataBackup.parser());
         RestoreBackupRequest request = job.getRestore();
@@ -92,12 +96,13 @@ record RestorePlan(BackupContents contents, List<RestoreRequest.Topic> topics,
                 topics.add(topic);
                 topicIds.put(stored.getTopicId(), topic.id());
                 for (int number = 0; number < stored.getPartitionsCount(); number++) {
-                    partitions.add(new Partition(
-                            new PartitionId(topic.name(), number), topic, stored));
+                    partitions.add(new Partition(new PartitionId(topic.name(), number), topic, stored));
                 }
             }
         }
-        return new RestorePlan(contents, topics,
+        return new RestorePlan(
+                contents,
+                topics,
                 partitions,
                 topicIds,
                 settings,

@@ -77,10 +77,10 @@ final class RestoreRunner implements JobRunner {
             case RESTORE_STEP_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalStateException("a restore is at " + step);
         };
         if (step == RestoreStep.RESTORE_STEP_CHECK) {
- // The next run reads the salvaged contents.
- return done.thenAccept(_ -> {});
- }
- if (step == RestoreStep.RESTORE_STEP_PARTITIONS) {
+            // The next run reads the salvaged contents.
+            return done.thenAccept(_ -> {});
+        }
+        if (step == RestoreStep.RESTORE_STEP_PARTITIONS) {
             return done.thenCompose(
                     _ -> tasks.run(() -> job.complete(new ControllerCommand.Restore(new RestoreRequest.Finish()))));
         }
@@ -95,15 +95,25 @@ final class RestoreRunner implements JobRunner {
         StoredBackupJob stored = job.stored();
         RestoreBackupRequest request = stored.getRestore();
         job.phase("checking objects");
-        var salvage = new Salvage(dependencies, tasks, stored, plan, (bytes, partitions) -> job.progress(
-                "checking objects", bytes, plan.sizeBytes(), partitions, plan.partitions().size()));
+        var salvage = new Salvage(
+                dependencies,
+                tasks,
+                stored,
+                plan,
+                (bytes, partitions) -> job.progress(
+                        "checking objects",
+                        bytes,
+                        plan.sizeBytes(),
+                        partitions,
+                        plan.partitions().size()));
         return salvage.run().thenCompose(contents -> {
             StoredBackupJob.Builder checked = stored.toBuilder();
             BackupJob.Builder result = salvage.describe(stored.getJob()).toBuilder();
             if (salvage.hasLost() && !request.getPartial()) {
                 result.setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
                         .setError(withRemedy(Failure.of(
-                                        ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(result.getLost(0))))
+                                        ErrorReason.OBJECT_CORRUPT,
+                                        "cannot restore " + LostRanges.describe(result.getLost(0))))
                                 .message());
             } else if (salvage.corruption().isPresent()) {
                 result.setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
@@ -111,14 +121,17 @@ final class RestoreRunner implements JobRunner {
                                 + "; no record is lost, but only a restore with --partial looks for corrupt objects"
                                 + " first, and rebuilds them");
             } else if (request.getDryRun()) {
-                result.setState(salvage.hasLost() ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE);
+                result.setState(
+                        salvage.hasLost()
+                                ? BackupJobState.BACKUP_JOB_STATE_PARTIAL
+                                : BackupJobState.BACKUP_JOB_STATE_COMPLETE);
             } else {
                 checked.setRestoreStep(RestoreStep.RESTORE_STEP_SETTINGS);
- contents.ifPresent(checked::setSalvagedContents);
+                contents.ifPresent(checked::setSalvagedContents);
             }
             checked.setJob(result.clearPhase());
-            return tasks.run(() -> job.update(
-                    now -> now.getRestoreStep() == RestoreStep.RESTORE_STEP_CHECK ? checked.build() : now));
+            return tasks.run(() ->
+                    job.update(now -> now.getRestoreStep() == RestoreStep.RESTORE_STEP_CHECK ? checked.build() : now));
         });
     }
 
@@ -144,7 +157,10 @@ final class RestoreRunner implements JobRunner {
         job.phase("restoring users, ACLs and options");
         Set<Long> added = new TreeSet<>(job.stored().getAddedSettingsList());
         added.addAll(new RestoredSettings(dependencies.metadata().image()).missing(plan.settings()));
-        return tasks.run(() -> job.update(stored -> stored.toBuilder().clearAddedSettings().addAllAddedSettings(added).build()))
+        return tasks.run(() -> job.update(stored -> stored.toBuilder()
+                        .clearAddedSettings()
+                        .addAllAddedSettings(added)
+                        .build()))
                 .thenCompose(_ -> tasks.forEach(
                         RestoreTasks.batches(plan.settings(), _ -> 1, RECORDS_PER_ENTRY),
                         1,
@@ -172,11 +188,13 @@ final class RestoreRunner implements JobRunner {
     private CompletableFuture<Void> copyTieredObjects(RestorePlan.Partition partition) {
         return tasks.onStore(store -> PartitionBackups.tieredObjects(
                         partition.read(store),
-                        dependencies.objects().keys(), partition.topic().id(),
+                        dependencies.objects().keys(),
+                        partition.topic().id(),
                         partition.id().partition()))
                 .thenCompose(copies -> copies.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : submit(new RestoreRequest.ClaimObjects(partition.topic().id()))
+                        : submit(new RestoreRequest.ClaimObjects(
+                                        partition.topic().id()))
                                 .thenCompose(_ -> copy(copies, ".log"))
                                 .thenCompose(_ -> copy(copies, ".idx"))
                                 .thenCompose(_ -> requireShared(copies)));
@@ -198,7 +216,9 @@ final class RestoreRunner implements JobRunner {
     /** The segments go first, since an index may have to be rebuilt from its segment. */
     private CompletableFuture<Void> copy(List<PartitionBackups.Copy> copies, String suffix) {
         return tasks.forEach(
-                copies.stream().filter(copy -> copy.to().getKey().endsWith(suffix)).toList(),
+                copies.stream()
+                        .filter(copy -> copy.to().getKey().endsWith(suffix))
+                        .toList(),
                 RestoreTasks.PARALLELISM,
                 copy -> tasks.onStore(store -> {
                     store.copy(copy.from(), copy.to());

@@ -47,7 +47,8 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
     /** Stages a damaged segment if chunks have all its entries. */
     Optional<StoredObject> rebuildSegment(String name, StoredObject segment) throws IOException {
         Optional<ObjectStore.Content> content = new SegmentRebuild(source).content(segment);
-        StoredObject staged = segment.toBuilder().setKey(staging + name + ".log").build();
+        StoredObject staged =
+                segment.toBuilder().setKey(staging + name + ".log").build();
         if (writes && content.isPresent()) {
             StoredObjects.write(own, staged, content.get());
         }
@@ -63,10 +64,10 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
             }
             requireReadable();
             Optional<String> again = StoredObjects.damage(source, copy, reads);
- if (again.isEmpty()) {
- return again;
- }
- damage = damage.or(() -> again);
+            if (again.isEmpty()) {
+                return again;
+            }
+            damage = damage.or(() -> again);
         }
         return damage;
     }

@@ -52,7 +52,8 @@ abstract class RestoreTasks {
         return run(() -> objects.read(
                         ObjectStorage.Pool.BACKUP,
                         job.getRestore().getSourceUrl(),
-                        (source, own) -> task.run(new RestoreStore(source, own, staging, writes, job.getManifest().getContents())))
+                        (source, own) -> task.run(new RestoreStore(
+                                source, own, staging, writes, job.getManifest().getContents())))
                 .exceptionallyCompose(error -> {
                     Failure failure = ObjectStoreFailures.of(error);
                     boolean isLost = ObjectStoreFailures.isUnreadable(error)
@@ -67,15 +68,28 @@ abstract class RestoreTasks {
      * @param purpose completes "the cluster needs an object store to"
      */
     final CompletableFuture<Boolean> requireOwnStore(String purpose) {
-        return run(() -> dependencies.objects()
-                .submit(ObjectStorage.Pool.BACKUP, _ -> !dependencies.objects().url().isEmpty())
-                .handle((hasStore, error) -> error == null && hasStore)
-                .thenCompose(isUsable -> isUsable || !dependencies.metadata().image().backups().storeId().isEmpty()
-                        ? CompletableFuture.completedFuture(true)
-                        : Futures.failed(Failure.of(
-                                ErrorReason.INVALID_CONFIG,
-                                "the cluster needs an object store that it can write, to " + purpose
-                                        + "; set object.store.url to one on every node, and pass the store of the backup with --from"))));
+        return run(
+                () -> dependencies
+                        .objects()
+                        .submit(
+                                ObjectStorage.Pool.BACKUP,
+                                _ -> !dependencies.objects().url().isEmpty())
+                        .handle((hasStore, error) -> error == null && hasStore)
+                        .thenCompose(
+                                isUsable -> isUsable
+                                                || !dependencies
+                                                        .metadata()
+                                                        .image()
+                                                        .backups()
+                                                        .storeId()
+                                                        .isEmpty()
+                                        ? CompletableFuture.completedFuture(true)
+                                        : Futures.failed(
+                                                Failure.of(
+                                                        ErrorReason.INVALID_CONFIG,
+                                                        "the cluster needs an object store that it can write, to "
+                                                                + purpose
+                                                                + "; set object.store.url to one on every node, and pass the store of the backup with --from"))));
     }
 
     /** Starts the actions in order, on the control thread, and none after a failure. */

@@ -48,7 +48,12 @@ final class Salvage {
     private long checkedBytes;
     private Optional<String> corruption = Optional.empty();
 
-    Salvage(RestoreDependencies dependencies, RestoreTasks tasks, StoredBackupJob job, RestorePlan plan, Progress progress) {
+    Salvage(
+            RestoreDependencies dependencies,
+            RestoreTasks tasks,
+            StoredBackupJob job,
+            RestorePlan plan,
+            Progress progress) {
         this.dependencies = dependencies;
         this.tasks = tasks;
         this.job = job;
@@ -98,7 +103,8 @@ final class Salvage {
     /** @throws FailureException unless the restore may go on without the range */
     void lose(LostRange range) throws FailureException {
         if (!readsAll()) {
-            throw Failure.of(ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(range)).toException();
+            throw Failure.of(ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(range))
+                    .toException();
         }
         record(range);
     }
@@ -125,14 +131,17 @@ final class Salvage {
     }
 
     private CompletableFuture<Void> checkRows(List<StoredObject> objects, String content) {
-        return tasks.forEach(objects, RestoreTasks.PARALLELISM, object -> tasks.onStore(store -> store.damage(object, readsAll()))
-                .thenCompose(damage -> Futures.of(() -> {
-                    if (damage.isPresent()) {
-                        lose(NeededObject.ofCluster(object).lost(content + ": " + damage.get()));
-                        lostRows.add(object);
-                    }
-                    return damage;
-                })));
+        return tasks.forEach(
+                objects,
+                RestoreTasks.PARALLELISM,
+                object -> tasks.onStore(store -> store.damage(object, readsAll()))
+                        .thenCompose(damage -> Futures.of(() -> {
+                            if (damage.isPresent()) {
+                                lose(NeededObject.ofCluster(object).lost(content + ": " + damage.get()));
+                                lostRows.add(object);
+                            }
+                            return damage;
+                        })));
     }
 
     private CompletableFuture<Void> onSalvaged(RestorePlan.Partition partition, PartitionSalvage.Result result) {
@@ -148,17 +157,21 @@ final class Salvage {
 
     /** A directory store may share its file system with a broker. */
     private CompletableFuture<Void> requireRoomInStore() {
-        long neededBytes = results.values().stream().mapToLong(PartitionSalvage.Result::tieredBytes).sum();
+        long neededBytes = results.values().stream()
+                .mapToLong(PartitionSalvage.Result::tieredBytes)
+                .sum();
         if (neededBytes == 0) {
             return CompletableFuture.completedFuture(null);
         }
-        return tasks.onStore(store -> store.own().spareBytes()).thenCompose(spareBytes -> spareBytes >= neededBytes
-                ? CompletableFuture.completedFuture(null)
-                : Futures.failed(Failure.of(
-                        ErrorReason.INVALID_REQUEST,
-                        "the restore needs " + Math.ceilDiv(neededBytes, 1 << 20)
-                                + " MiB in the object store for tiered segments, which has " + (spareBytes >> 20)
-                                + " MiB to spare; free or add space there, or restore fewer topics")));
+        return tasks.onStore(store -> store.own().spareBytes())
+                .thenCompose(spareBytes -> spareBytes >= neededBytes
+                        ? CompletableFuture.completedFuture(null)
+                        : Futures.failed(Failure.of(
+                                ErrorReason.INVALID_REQUEST,
+                                "the restore needs " + Math.ceilDiv(neededBytes, 1 << 20)
+                                        + " MiB in the object store for tiered segments, which has "
+                                        + (spareBytes >> 20)
+                                        + " MiB to spare; free or add space there, or restore fewer topics")));
     }
 
     private PartitionSalvage.Result result(RestorePlan.Partition partition) {
@@ -168,8 +181,12 @@ final class Salvage {
     private CompletableFuture<Optional<StoredObject>> stageContents() {
         BackupContents original = plan.contents();
         BackupContents.Builder contents = original.toBuilder().clearGroups().clearTransactions();
-        original.getGroupsList().stream().filter(rows -> !lostRows.contains(rows)).forEach(contents::addGroups);
-        original.getTransactionsList().stream().filter(rows -> !lostRows.contains(rows)).forEach(contents::addTransactions);
+        original.getGroupsList().stream()
+                .filter(rows -> !lostRows.contains(rows))
+                .forEach(contents::addGroups);
+        original.getTransactionsList().stream()
+                .filter(rows -> !lostRows.contains(rows))
+                .forEach(contents::addTransactions);
         Map<String, TopicBackup.Builder> topics = new HashMap<>();
         contents.getTopicsBuilderList().forEach(topic -> topics.put(topic.getTopicId(), topic));
         for (RestorePlan.Partition partition : plan.partitions()) {
@@ -181,6 +198,7 @@ final class Salvage {
         return salvaged.equals(original)
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : tasks.requireOwnStore("leave out lost objects")
-                        .thenCompose(_ -> tasks.onStore(store -> Optional.of(store.stage("salvaged", ".contents", salvaged.toByteArray()))));
+                        .thenCompose(_ -> tasks.onStore(
+                                store -> Optional.of(store.stage("salvaged", ".contents", salvaged.toByteArray()))));
     }
 }

@@ -16,8 +16,10 @@ record SourceSegment(RemoteSegment segment, StoredObject log) {
     /** Makes a segment of consecutive entries. Blocks. */
     static SourceSegment stage(RestoreStore store, String partition, List<Entry> entries) throws IOException {
         byte[] file = ScannedSegment.encode(entries);
-        RemoteSegment segment = ScannedSegment.of(new ByteArrayInputStream(file), file.length, _ -> {}).description();
-        return new SourceSegment(segment, store.stage(partition + "/" + segment.extent().baseOffset(), ".log", file));
+        RemoteSegment segment = ScannedSegment.of(new ByteArrayInputStream(file), file.length, _ -> {})
+                .description();
+        return new SourceSegment(
+                segment, store.stage(partition + "/" + segment.extent().baseOffset(), ".log", file));
     }
 
     /** Makes a segment without records. Blocks. */

@@ -11,7 +11,9 @@ import java.util.function.ToLongFunction;
 /** Rejects a restore whose replicas the disks have no room for, if they are spread evenly as new ones are. */
 record SpaceCheck(RestoreDependencies dependencies) {
     CompletableFuture<Void> require(RestorePlan plan, ToLongFunction<RestorePlan.Partition> localBytes) {
-        List<Integer> brokers = dependencies.brokers().stream().filter(dependencies.isAlive()::test).toList();
+        List<Integer> brokers = dependencies.brokers().stream()
+                .filter(dependencies.isAlive()::test)
+                .toList();
         long totalBytes = 0;
         long largestBytes = 0;
         for (RestorePlan.Partition partition : plan.partitions()) {
@@ -20,7 +22,10 @@ record SpaceCheck(RestoreDependencies dependencies) {
             largestBytes = Math.max(largestBytes, bytes);
         }
         long neededBytes = Math.max(largestBytes, totalBytes / Math.max(1, brokers.size()));
-        return Futures.all(brokers.stream().map(broker -> require(broker, neededBytes)).toList()).thenAccept(_ -> {});
+        return Futures.all(brokers.stream()
+                        .map(broker -> require(broker, neededBytes))
+                        .toList())
+                .thenAccept(_ -> {});
     }
 
     /** A broker that does not respond still stops before its disk is full. */
@@ -30,8 +35,9 @@ record SpaceCheck(RestoreDependencies dependencies) {
                 .progress(broker, 0)
                 .exceptionally(_ -> GetRestoreProgressResponse.getDefaultInstance())
                 .thenCompose(report -> report.hasRoomBytes() && report.getRoomBytes() < neededBytes
-                        ? Futures.failed(failure("the restore needs " + Math.ceilDiv(neededBytes, 1 << 20)
-                                + " MiB on broker " + broker + ", which has " + (report.getRoomBytes() >> 20) + " MiB to spare"))
+                        ? Futures.failed(
+                                failure("the restore needs " + Math.ceilDiv(neededBytes, 1 << 20) + " MiB on broker "
+                                        + broker + ", which has " + (report.getRoomBytes() >> 20) + " MiB to spare"))
                         : CompletableFuture.completedFuture(null));
     }
 

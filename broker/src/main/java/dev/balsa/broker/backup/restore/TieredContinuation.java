@@ -77,8 +77,12 @@ final class TieredContinuation {
         this.chunks = chunks;
         this.replay = replay;
         this.replayOffset = backup.getEndOffset();
-        this.replayIndex = backup.getChunksCount() == 0 ? 0 : backup.getChunksList().getLast().getEnd();
-        this.offset = segments.isEmpty() ? backup.getStartOffset() : segments.getLast().nextOffset();
+        this.replayIndex = backup.getChunksCount() == 0
+                ? 0
+                : backup.getChunksList().getLast().getEnd();
+        this.offset = segments.isEmpty()
+                ? backup.getStartOffset()
+                : segments.getLast().nextOffset();
         this.appendTimeMs = backup.getAppendTimeMs();
     }
 
@@ -140,22 +144,28 @@ final class TieredContinuation {
      * A forced recovery leaves two histories of the same offsets in the store. The surviving one has the higher terms,
      * and the backup belongs to it unless it has higher terms before the backup's end. Blocks.
      */
-    private Choice choose(RestoreStore store, List<NeededObject> candidates, long from, int minTerm) throws IOException {
+    private Choice choose(RestoreStore store, List<NeededObject> candidates, long from, int minTerm)
+            throws IOException {
         List<Scanned> usable = new ArrayList<>();
         String damage = "";
         long damagedEndOffset = from;
         for (NeededObject candidate : candidates) {
             try {
-                scan(store, candidate.object(), from).filter(one -> one.firstTerm >= minTerm).ifPresent(usable::add);
+                scan(store, candidate.object(), from)
+                        .filter(one -> one.firstTerm >= minTerm)
+                        .ifPresent(usable::add);
             } catch (ObjectStoreException e) {
-                Optional<String> confirmed = e.isDamage() ? store.damage(candidate.object(), /* reads= */ true) : Optional.empty();
-                damage = confirmed.orElseThrow(
-                        () -> new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e));
+                Optional<String> confirmed =
+                        e.isDamage() ? store.damage(candidate.object(), /* reads= */ true) : Optional.empty();
+                damage = confirmed.orElseThrow(() -> new ObjectStoreException(
+                        ObjectStoreException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e));
                 damagedEndOffset = Math.max(damagedEndOffset, candidate.endOffset());
             }
         }
         return new Choice(
-                usable.stream().max(Comparator.comparingInt(Scanned::lastTerm).thenComparingLong(one -> one.source.nextOffset())),
+                usable.stream()
+                        .max(Comparator.comparingInt(Scanned::lastTerm)
+                                .thenComparingLong(one -> one.source.nextOffset())),
                 damage,
                 damagedEndOffset);
     }
@@ -182,13 +192,21 @@ final class TieredContinuation {
                 .description();
         return isForked.get()
                 ? Optional.empty()
-                : Optional.of(new Scanned(new SourceSegment(segment, object), terms.getMin(), terms.getMax(), indexes.getMin(), indexes.getMax(), events));
+                : Optional.of(new Scanned(
+                        new SourceSegment(segment, object),
+                        terms.getMin(),
+                        terms.getMax(),
+                        indexes.getMin(),
+                        indexes.getMax(),
+                        events));
     }
 
     private CompletableFuture<Boolean> addChunk(NeededObject chunk, long from) {
-        return salvage.content(chunk, from).thenCompose(content -> tasks.onStore(store -> {
+        return salvage.content(chunk, from)
+                .thenCompose(content -> tasks.onStore(store -> {
                     if (content.isEmpty()) {
-                        return SourceSegment.gap(store, salvage.name(), from, chunk.endOffset(), backup.getAppendTimeMs());
+                        return SourceSegment.gap(
+                                store, salvage.name(), from, chunk.endOffset(), backup.getAppendTimeMs());
                     }
                     List<Entry> entries = new ArrayList<>();
                     for (ByteBuffer in = content.get().asReadOnlyByteBuffer(); in.hasRemaining(); ) {
@@ -211,7 +229,8 @@ final class TieredContinuation {
         }
         replay.abortOpen(from);
         long timeMs = appendTimeMs;
-        return tasks.onStore(store -> SourceSegment.gap(store, salvage.name(), from, endOffset, timeMs)).thenApply(this::add);
+        return tasks.onStore(store -> SourceSegment.gap(store, salvage.name(), from, endOffset, timeMs))
+                .thenApply(this::add);
     }
 
     private boolean add(SourceSegment source) {

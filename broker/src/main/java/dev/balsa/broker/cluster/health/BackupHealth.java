@@ -46,8 +46,6 @@ public record BackupHealth(BackupState state) {
                         + "); correct the cause and run `balsa backup create`");
     }
 
-    
-
     private static boolean isCancelled(BackupJob job) {
         return job.getError().startsWith("cancelled");
     }

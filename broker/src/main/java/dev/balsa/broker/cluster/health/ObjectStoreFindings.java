@@ -31,7 +31,8 @@ final class ObjectStoreFindings {
 
     /** @param controllerId the active controller, whose options decide the schedule */
     ObjectStoreFindings(
-            MetadataImage image, SortedMap<Integer, BrokerReport> reports,
+            MetadataImage image,
+            SortedMap<Integer, BrokerReport> reports,
             int controllerId,
             List<PartitionHealth> partitions) {
         BackupState backups = image.backups();

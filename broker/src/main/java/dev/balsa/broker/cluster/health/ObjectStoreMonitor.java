@@ -26,7 +26,8 @@ public record ObjectStoreMonitor(
         Replicas replicas,
         BrokerConfig config,
         ClusterClock clock,
-        Supplier<String> collectorFailure, Supplier<String> scrubFailure) {
+        Supplier<String> collectorFailure,
+        Supplier<String> scrubFailure) {
     public BrokerReport.Store report() {
         MetadataImage image = metadata.image();
         long intervalMs = BackupSchedule.of(image, config).intervalMs();
@@ -69,7 +70,7 @@ public record ObjectStoreMonitor(
         for (ConfigKey<?> key : BrokerKeys.ALL) {
             if (key.name().startsWith("object.store.") || key.name().startsWith("backup.")) {
                 Object value = config.get(key);
- options.put(key.name(), value instanceof Optional<?> _ ? config.text(key) : value.toString());
+                options.put(key.name(), value instanceof Optional<?> _ ? config.text(key) : value.toString());
             }
         }
         image.configs(ConfigScope.CLUSTER).keySet().forEach(options::remove);

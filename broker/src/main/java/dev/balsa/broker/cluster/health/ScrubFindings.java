@@ -20,7 +20,9 @@ public record ScrubFindings(BackupState state) {
         Map<String, List<ObjectDamage>> byPartition = new TreeMap<>();
         for (ObjectDamage damage : state.scrub().getDamageList()) {
             if (damage.getOnlyCopy()) {
-                byPartition.computeIfAbsent(partition(damage), _ -> new ArrayList<>()).add(damage);
+                byPartition
+                        .computeIfAbsent(partition(damage), _ -> new ArrayList<>())
+                        .add(damage);
             }
         }
         List<String> messages = new ArrayList<>();
@@ -34,10 +36,12 @@ public record ScrubFindings(BackupState state) {
 
     private String lostRecords(List<ObjectDamage> lost) {
         ObjectDamage first = lost.getFirst();
-        long endOffset = lost.stream().mapToLong(ObjectDamage::getEndOffset).max().orElseThrow();
+        long endOffset =
+                lost.stream().mapToLong(ObjectDamage::getEndOffset).max().orElseThrow();
         List<String> backups = backups(lost);
         return partition(first) + " has lost the offsets "
-                + abbreviate(joinAdjacent(lost).stream().map(ScrubFindings::offsets).toList())
+                + abbreviate(
+                        joinAdjacent(lost).stream().map(ScrubFindings::offsets).toList())
                 + (backups.isEmpty() ? "" : ", and so have the backups " + abbreviate(backups)) + ": "
                 + first.getProblem()
                 + "; put the objects back from a copy or the former location of the store, or else give up all records before them with `balsa topic delete-records "
@@ -46,20 +50,25 @@ public record ScrubFindings(BackupState state) {
 
     private static List<ObjectDamage> joinAdjacent(List<ObjectDamage> lost) {
         List<ObjectDamage> joined = new ArrayList<>();
-        lost.stream().sorted(Comparator.comparingLong(ObjectDamage::getStartOffset)).forEach(next -> {
-            if (joined.isEmpty() || joined.getLast().getEndOffset() < next.getStartOffset()) {
-                joined.add(next);
-            } else if (joined.getLast().getEndOffset() < next.getEndOffset()) {
-                joined.add(joined.removeLast().toBuilder().setEndOffset(next.getEndOffset()).build());
-            }
-        });
+        lost.stream()
+                .sorted(Comparator.comparingLong(ObjectDamage::getStartOffset))
+                .forEach(next -> {
+                    if (joined.isEmpty() || joined.getLast().getEndOffset() < next.getStartOffset()) {
+                        joined.add(next);
+                    } else if (joined.getLast().getEndOffset() < next.getEndOffset()) {
+                        joined.add(joined.removeLast().toBuilder()
+                                .setEndOffset(next.getEndOffset())
+                                .build());
+                    }
+                });
         return joined;
     }
 
     /** Describes the backups that cannot be restored in full. */
     public Optional<String> damagedBackups() {
         List<ObjectDamage> all = Stream.concat(
-                        state.scrub().getDamageList().stream(), Stream.of(state.scrub().getOverflow()))
+                        state.scrub().getDamageList().stream(),
+                        Stream.of(state.scrub().getOverflow()))
                 .filter(damage -> !backups(List.of(damage)).isEmpty())
                 .toList();
         if (all.isEmpty()) {
@@ -70,9 +79,10 @@ public record ScrubFindings(BackupState state) {
                         ? damage.getProblem()
                         : "offsets " + offsets(damage) + " of " + partition(damage) + ", as " + damage.getProblem())
                 .toList();
-        return Optional.of("the backups " + abbreviate(backups(all)) + " cannot be restored in full: "
-                + abbreviate(losses)
-                + "; put the objects back, or run `balsa backup create` and then delete these backups. `balsa backup describe` lists what each one lacks");
+        return Optional.of(
+                "the backups " + abbreviate(backups(all)) + " cannot be restored in full: "
+                        + abbreviate(losses)
+                        + "; put the objects back, or run `balsa backup create` and then delete these backups. `balsa backup describe` lists what each one lacks");
     }
 
     /** Describes the damage that has cost no records and no backup so far. */

@@ -202,7 +202,7 @@ final class RestoreQueue {
                     source.get(),
                     assignment.partition().replicas());
             report(replica, "", Cause.TRANSIENT);
- queued.add(replica);
+            queued.add(replica);
         }
     }
 
@@ -277,7 +277,8 @@ final class RestoreQueue {
             replica.whenWritten.run();
         };
         StoredBackupJob job = image.get().backups().runningRestore().orElse(StoredBackupJob.getDefaultInstance());
-        boolean isStaged = object.getKey().startsWith(dependencies.objects().keys().staging(job));
+        boolean isStaged =
+                object.getKey().startsWith(dependencies.objects().keys().staging(job));
         var _ = dependencies
                 .objects()
                 .read(
@@ -326,13 +327,14 @@ final class RestoreQueue {
             fail(
                     replica,
                     "broker " + dependencies.self().brokerId() + " cannot write the replica: " + e,
-                    e instanceof CorruptEntryException ? Cause.BACKUP : Cause.TRANSIENT, MIN_PERMANENT_REPEATS);
+                    e instanceof CorruptEntryException ? Cause.BACKUP : Cause.TRANSIENT,
+                    MIN_PERMANENT_REPEATS);
             return null;
         }
     }
 
     /** @param minRepeats how often the error must recur before its cause is reported */
- private void fail(Waiting replica, String error, Cause cause, int minRepeats) {
+    private void fail(Waiting replica, String error, Cause cause, int minRepeats) {
         RestoreProgress before = replica.progress;
         if (before == null || before.error().isEmpty()) {
             LOG.warn("{}: the restore is delayed: {}", replica.log, error);
@@ -345,12 +347,13 @@ final class RestoreQueue {
     }
 
     private static void report(Waiting replica, String error, Cause cause) {
- ReplicaRestore restore = Objects.requireNonNull(replica.restore);
+        ReplicaRestore restore = Objects.requireNonNull(replica.restore);
         GroupDescriptor descriptor = replica.log.descriptor();
         replica.progress = new RestoreProgress(
                 new PartitionId(descriptor.topic(), descriptor.partition()),
                 restore.doneBytes(),
                 restore.totalBytes(),
-                error, cause);
+                error,
+                cause);
     }
 }

@@ -124,7 +124,8 @@ public enum Metric {
     TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Partitions in which a read or the scrub has found tiered records lost."),
     BACKUP_AGE_SECONDS(Type.GAUGE, "Time since the cut of the cluster's newest backup. +Inf if it has none."),
     BACKUP_FAILED(Type.GAUGE, "1 if the last backup or a restore of the cluster has failed."),
-    BACKUPS_DAMAGED(Type.GAUGE, "Backups of the cluster that have lost objects, so that they cannot be restored in full."),
+    BACKUPS_DAMAGED(
+            Type.GAUGE, "Backups of the cluster that have lost objects, so that they cannot be restored in full."),
     BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),

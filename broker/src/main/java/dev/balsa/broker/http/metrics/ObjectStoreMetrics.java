@@ -29,13 +29,19 @@ public record ObjectStoreMetrics(ObjectStoreMonitor monitor) implements MetricSo
         samples.add(Metric.TIERED_REMOTE_BYTES, (double) remoteBytes);
         samples.add(Metric.TIERED_UPLOAD_LAG_BYTES, (double) lagBytes);
         samples.add(Metric.TIERED_UPLOAD_LAG_SECONDS, lagMs / 1e3);
-        samples.add(Metric.TIERED_CORRUPT_REPLICAS, Math.max(report.corruptReplicas(), new ScrubFindings(monitor.metadata().image().backups()).lostRecords().size()));
+        samples.add(
+                Metric.TIERED_CORRUPT_REPLICAS,
+                Math.max(
+                        report.corruptReplicas(),
+                        new ScrubFindings(monitor.metadata().image().backups())
+                                .lostRecords()
+                                .size()));
 
         samples.add(
                 Metric.BACKUP_AGE_SECONDS,
                 monitor.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.POSITIVE_INFINITY));
         samples.add(Metric.BACKUP_FAILED, monitor.backups().failure().isPresent() ? 1 : 0);
- samples.add(Metric.BACKUPS_DAMAGED, (double) monitor.backups().damagedBackups());
+        samples.add(Metric.BACKUPS_DAMAGED, (double) monitor.backups().damagedBackups());
         samples.add(Metric.BACKUP_OVERDUE, report.isBackupOverdue() ? 1 : 0);
     }
 }

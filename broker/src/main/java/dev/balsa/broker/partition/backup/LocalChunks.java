@@ -20,7 +20,10 @@ public final class LocalChunks {
     public static byte[] entries(PartitionLog log, BackupChunk chunk, long sizeBytes) throws IOException {
         var frames = new ByteArrayOutputStream();
         long index = chunk.getStart();
-        while (index < chunk.getEnd() && frames.size() < sizeBytes && !log.isDeleted(index) && index <= log.storedIndex()) {
+        while (index < chunk.getEnd()
+                && frames.size() < sizeBytes
+                && !log.isDeleted(index)
+                && index <= log.storedIndex()) {
             for (Entry entry : log.read(index, READ_BYTES)) {
                 if (index++ < chunk.getEnd()) {
                     frames.writeBytes(entry.frame());
@@ -33,7 +36,8 @@ public final class LocalChunks {
     /** Likewise, from the compacted prefix. */
     public static byte[] compacted(PartitionLog log, BackupChunk chunk, long sizeBytes) throws IOException {
         CompactedLog compacted = log.compacted();
-        List<StoredEntry> batches = compacted.read(compacted.prefix(), chunk.getStart(), Math.toIntExact(2 * sizeBytes));
+        List<StoredEntry> batches =
+                compacted.read(compacted.prefix(), chunk.getStart(), Math.toIntExact(2 * sizeBytes));
         return CompactedFrames.encode(batches.stream()
                 .filter(batch -> batch.header().nextOffset() <= chunk.getEnd())
                 .toList());

@@ -96,7 +96,8 @@ public final class PartitionCaptures {
      * @param isTiered as in the options of the backup
      * @return the estimated size in bytes; fails with a {@link Failure} like a linearizable read
      */
-    public CompletableFuture<Long> capture(String cutId, PartitionId partition, SavedQueues queues, boolean isTiered, long leaseMs) {
+    public CompletableFuture<Long> capture(
+            String cutId, PartitionId partition, SavedQueues queues, boolean isTiered, long leaseMs) {
         PartitionReplica replica = replicas.find(partition);
         if (replica == null) {
             return CompletableFuture.failedFuture(
@@ -104,10 +105,11 @@ public final class PartitionCaptures {
                             .toException());
         }
         Cut cut = open(cutId, leaseMs);
-        return replica.capture(queues, isTiered, scheduler.nanos() + BARRIER_NANOS).thenApply(capture -> {
-            hold(cut, capture);
-            return capture.estimateBytes();
-        });
+        return replica.capture(queues, isTiered, scheduler.nanos() + BARRIER_NANOS)
+                .thenApply(capture -> {
+                    hold(cut, capture);
+                    return capture.estimateBytes();
+                });
     }
 
     private synchronized Cut open(String cutId, long leaseMs) {

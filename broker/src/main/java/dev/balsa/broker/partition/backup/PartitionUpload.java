@@ -64,7 +64,7 @@ final class PartitionUpload {
     private final ChunkReader reader;
     private final String keyPrefix;
     private final List<StoredObject> parentObjects;
-    
+
     private final List<StoredObject> objects = new ArrayList<>();
     private @Nullable Plan plan;
     private @Nullable PartitionBackupSummary summary;
@@ -87,7 +87,8 @@ final class PartitionUpload {
                 .distinct()
                 .toList();
         // The controller checks them, and has them repaired.
- PartitionBackups.objectsOf(capture.state().remote(), keys, descriptor.topicId(), descriptor.partition()).forEach(this::add);
+        PartitionBackups.objectsOf(capture.state().remote(), keys, descriptor.topicId(), descriptor.partition())
+                .forEach(this::add);
     }
 
     /** Includes shared objects. */
@@ -118,7 +119,7 @@ final class PartitionUpload {
     }
 
     private ObjectStorage.Task<Outcome> chooseStep() {
-        
+
         Plan known = plan;
         if (known == null) {
             return this::makePlan;
@@ -131,8 +132,6 @@ final class PartitionUpload {
         }
         return store -> finish(store, known);
     }
-
-    
 
     private Outcome makePlan(ObjectStore store) throws IOException {
         long firstIndex = 0;
@@ -150,7 +149,9 @@ final class PartitionUpload {
             }
             EntryHeader first = capture.pin().headerAtOffset(capture.segmentsOffset());
             // With the entries before the first record, the chunks can stand in for the first segment too.
-            firstIndex = first.baseOffset() == 0 ? capture.log().snapshotMetadata().id().index() + 1 : first.index();
+            firstIndex = first.baseOffset() == 0
+                    ? capture.log().snapshotMetadata().id().index() + 1
+                    : first.index();
             firstOffset = first.baseOffset();
             endIndex = capture.last().index() + 1;
         }
@@ -247,7 +248,7 @@ final class PartitionUpload {
             return StoredObjects.write(store, key, content);
         } catch (ObjectStoreException e) {
             rethrowUnlessDamaged(e);
-            
+
             throw new ObjectStoreException(
                     ObjectStoreException.Kind.UNAVAILABLE, "the object store lost or damaged the upload of " + key, e);
         }
@@ -264,7 +265,8 @@ final class PartitionUpload {
         List<StoredObject> all =
                 Stream.concat(objects.stream(), Stream.of(object)).toList();
         PartitionBackupSummary result = PartitionBackupSummary.newBuilder()
-                .setDescription(object).setTerm(capture.last().term())
+                .setDescription(object)
+                .setTerm(capture.last().term())
                 .setStartOffset(capture.startOffset())
                 .setEndOffset(capture.endOffset())
                 .setSizeBytes(all.stream().mapToLong(StoredObject::getSizeBytes).sum())
@@ -292,7 +294,7 @@ final class PartitionUpload {
                 .setFirstOffset(finished.firstOffset())
                 .addAllChunks(finished.entries().done());
         capture.state().open().forEach(state -> description.addOpenTransactions(ByteString.copyFrom(state.encode())));
- Stream.of(finished.prefix(), finished.entries())
+        Stream.of(finished.prefix(), finished.entries())
                 .flatMap(part -> part.done().stream())
                 .mapToInt(BackupChunk::getMaxBatchBytes)
                 .max()

@@ -717,7 +717,9 @@ public final class ReadPath {
                                 } else {
                                     Callbacks.complete(
                                             failed,
-                                            reader.failure(segment, offset,
+                                            reader.failure(
+                                                    segment,
+                                                    offset,
                                                     thrown,
                                                     () -> reader.search(segment, scan, coldReads.general(), () -> {})));
                                 }

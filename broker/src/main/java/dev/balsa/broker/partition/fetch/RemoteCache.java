@@ -114,11 +114,11 @@ public final class RemoteCache {
     }
 
     /** As {@link ObjectStorage#suspect}. */
- void suspect(String key) {
- objects.suspect(key);
- }
+    void suspect(String key) {
+        objects.suspect(key);
+    }
 
- ObjectKeys keys() {
+    ObjectKeys keys() {
         return objects.keys();
     }
 

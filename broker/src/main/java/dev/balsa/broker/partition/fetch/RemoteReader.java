@@ -27,15 +27,12 @@ import org.slf4j.LoggerFactory;
 final class RemoteReader {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
     private static final long RETRY_MS = 250;
-    
 
     /** @param download null if there are entries; otherwise the read should be repeated once it completes */
     record Read(List<StoredEntry> entries, @Nullable CompletableFuture<?> download) {}
 
     /** @param range null for the index */
     private record Key(UUID topicId, int partition, RemoteSegment segment, BlockIndex.@Nullable Range range) {}
-
-    
 
     private final RemoteCache cache;
     private final UUID topicId;
@@ -52,8 +49,8 @@ final class RemoteReader {
         this.cache = cache;
         this.topicId = topicId;
         this.partition = partition;
- this.corruption = new FailedRead(cache.clock(), 1, Duration.ofSeconds(10));
- this.unavailability = new FailedRead(cache.clock(), 2, Duration.ofSeconds(1));
+        this.corruption = new FailedRead(cache.clock(), 1, Duration.ofSeconds(10));
+        this.unavailability = new FailedRead(cache.clock(), 2, Duration.ofSeconds(1));
     }
 
     /**
@@ -83,7 +80,7 @@ final class RemoteReader {
                 cache.release(download);
             }
             corruption.onRead(offset, nextOffset);
- unavailability.onRead(offset, nextOffset);
+            unavailability.onRead(offset, nextOffset);
             wasCached = true;
             readAhead(segments, range.nextOffset(), localOffset);
             return new Read(entries, null);
@@ -124,7 +121,7 @@ final class RemoteReader {
     }
 
     /** Returns the error for a failed read, and remembers it for health. */
- Failure failure(RemoteSegment segment, long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
+    Failure failure(RemoteSegment segment, long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
         Throwable cause = thrown instanceof CompletionException ? Objects.requireNonNull(thrown.getCause()) : thrown;
         String subject = "offset " + offset + " of " + partition + " cannot be read from the object store: ";
         if (cause instanceof ObjectStoreException fault
@@ -139,7 +136,8 @@ final class RemoteReader {
             unavailability.onRead(offset, offset + 1);
             return Failure.of(ErrorReason.OBJECT_CORRUPT, message);
         }
-        if (cause instanceof ObjectStoreException && unavailability.onFailure(offset, subject + cause.getMessage(), retry)) {
+        if (cause instanceof ObjectStoreException
+                && unavailability.onFailure(offset, subject + cause.getMessage(), retry)) {
             cache.suspect(logKey(segment));
         }
         if (!(cause instanceof IOException || cause instanceof RejectedExecutionException)) {
@@ -239,7 +237,10 @@ final class RemoteReader {
                 segment.indexBytes(),
                 store -> BlockIndex.download(
                         store,
-                        cache.keys().segmentIndex(topicId, partition.partition(), segment), logKey(segment), segment, cache::suspect)));
+                        cache.keys().segmentIndex(topicId, partition.partition(), segment),
+                        logKey(segment),
+                        segment,
+                        cache::suspect)));
     }
 
     private RemoteCache.Download<RemoteBlock> block(RemoteSegment segment, BlockIndex.Range range) {

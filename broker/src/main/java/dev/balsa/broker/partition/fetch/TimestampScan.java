@@ -92,7 +92,12 @@ record TimestampScan(
     }
 
     private Optional<TimestampMatch> inBatch(StoredEntry entry) {
-        if (entry.header().isGap() || (aborted != null && aborted.between(entry.header().baseOffset(), entry.header().nextOffset()).contains(entry))) {
+        if (entry.header().isGap()
+                || (aborted != null
+                        && aborted.between(
+                                        entry.header().baseOffset(),
+                                        entry.header().nextOffset())
+                                .contains(entry))) {
             return Optional.empty();
         }
         int leaderEpoch = entry.header().term();

@@ -36,7 +36,7 @@ public record CapturedState(
     public byte[] encode(long lastIndex, long endOffset) throws IOException {
         AbortedTransactions all = new AbortedTransactions(aborted);
         for (TransactionState producer : open) {
- OpenTransaction transaction = Objects.requireNonNull(producer.open());
+            OpenTransaction transaction = Objects.requireNonNull(producer.open());
             // Ranges with one end offset share a chunk, so the stable offsets between them do not matter.
             all.add(new AbortedRange(transaction.producerId(), transaction.firstOffset(), endOffset), endOffset);
         }

@@ -103,7 +103,9 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
                 new RemoteSegments(
                         segments, startOffset, Math.max(localStartOffset, Math.min(offset, endOffset())), lostOffset);
             case TieredPayload.Dropped(long offset) ->
-                truncatedTo(offset).localStartOffset == localStartOffset || !hasOnlyCopies() ? truncatedTo(offset) : this;
+                truncatedTo(offset).localStartOffset == localStartOffset || !hasOnlyCopies()
+                        ? truncatedTo(offset)
+                        : this;
             case TieredPayload.Disabled() -> hasOnlyCopies() ? this : NONE;
         };
     }

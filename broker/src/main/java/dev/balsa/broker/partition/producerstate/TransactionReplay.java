@@ -19,7 +19,11 @@ public final class TransactionReplay {
     private static final int MAX_PRODUCERS = 100_000;
 
     /** What the replay needs of an entry: a marker, or else a transactional batch that ends after the offset. */
-    public record Event(long offset, long producerId, short epoch, @Nullable TransactionMarker marker) {
+    public record Event(
+            long offset,
+            long producerId,
+            short epoch,
+            @Nullable TransactionMarker marker) {
         public static Optional<Event> of(Entry entry) {
             long offset = EntryFrame.baseOffset(entry);
             if (entry.kind() != EntryKind.DATA) {
@@ -58,8 +62,9 @@ public final class TransactionReplay {
     public void apply(Event event) {
         TransactionState before = state(event.producerId());
         TransactionMarker marker = event.marker();
-        TransactionState after =
-                marker == null ? before.afterBatch(event.epoch(), event.offset(), 0, 0) : before.afterMarker(marker, 0, 0);
+        TransactionState after = marker == null
+                ? before.afterBatch(event.epoch(), event.offset(), 0, 0)
+                : before.afterMarker(marker, 0, 0);
         producers.put(event.producerId(), after);
         if (after.open() == null && producers.size() > MAX_PRODUCERS) {
             producers.remove(event.producerId());

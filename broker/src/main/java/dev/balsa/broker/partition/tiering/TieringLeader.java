@@ -67,7 +67,7 @@ final class TieringLeader {
     /** The replica must have applied an entry of its term. */
     TieringLeader(TieredReplica replica) {
         this.replica = replica;
- this.uploadId = (long) replica.group().status().term() << Integer.SIZE;
+        this.uploadId = (long) replica.group().status().term() << Integer.SIZE;
         this.policies = replica.retention().policies().apply(replica.group().id());
     }
 
@@ -126,7 +126,8 @@ final class TieringLeader {
         ClusterTime time = replica.retention().clock().now();
         TieringPlan plan = plan(policy, time.expiryMs(policy.tiering().localRetentionMs()), time);
         String obstacle = obstacle(policy, plan);
-        List<Step> steps = drop().map(List::of).orElse(plan.steps()).stream().filter(step -> obstacle.isEmpty() || !(step instanceof Step.Upload))
+        List<Step> steps = drop().map(List::of).orElse(plan.steps()).stream()
+                .filter(step -> obstacle.isEmpty() || !(step instanceof Step.Upload))
                 .toList();
         if (failedStep != null && !steps.contains(failedStep)) {
             failedStep = null;
@@ -158,7 +159,8 @@ final class TieringLeader {
                 .map(segment -> segment.extent().nextOffset() - 1)
                 .filter(offset -> remote.before(offset).isEmpty()
                         ? localOffset <= remote.startOffset()
-                        : localOffset <= remote.before(offset).getLast().extent().nextOffset())
+                        : localOffset
+                                <= remote.before(offset).getLast().extent().nextOffset())
                 .map(Step.Drop::new);
     }
 
@@ -226,8 +228,8 @@ final class TieringLeader {
     private CompletableFuture<Runnable> start(Step step) {
         ObjectStorage objects = replica.uploads().objects();
         boolean isRetry = hasJustFailed;
- // A retry finds what its predecessor has uploaded.
- long id = isRetry ? uploadId : ++uploadId;
+        // A retry finds what its predecessor has uploaded.
+        long id = isRetry ? uploadId : ++uploadId;
         return switch (step) {
             case Step.Upload(long offset) ->
                 objects.submit(ObjectStorage.Pool.UPLOAD, store -> {
@@ -293,8 +295,7 @@ final class TieringLeader {
                 .get()
                 .thenCompose(isCurrent -> isCurrent
                         ? CompletableFuture.<Void>completedFuture(null)
-                        : CompletableFuture.failedFuture(
-                                new IOException("no controller confirms the topic's options")))
+                        : CompletableFuture.failedFuture(new IOException("no controller confirms the topic's options")))
                 .thenCompose(_ -> step instanceof Step.Release(RemoteSegment segment)
                         ? replica.uploads().objects().requireShared(logObject(segment))
                         : CompletableFuture.completedFuture(null));

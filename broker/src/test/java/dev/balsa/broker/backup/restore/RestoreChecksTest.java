@@ -20,8 +20,15 @@ import org.junit.jupiter.api.Test;
 class RestoreChecksTest {
     @Test
     void oneAdministratorMustRemain() throws FailureException {
-        var plan = new RestorePlan(BackupContents.getDefaultInstance(), 
-                List.of(), List.of(), Map.of(), List.of(acl("admin", AclPermission.DENY)), List.of(), List.of(), 1);
+        var plan = new RestorePlan(
+                BackupContents.getDefaultInstance(),
+                List.of(),
+                List.of(),
+                Map.of(),
+                List.of(acl("admin", AclPermission.DENY)),
+                List.of(),
+                List.of(),
+                1);
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
                 .apply(acl("admin", AclPermission.ALLOW))
                 .image();

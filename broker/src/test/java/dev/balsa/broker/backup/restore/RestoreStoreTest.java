@@ -24,8 +24,10 @@ class RestoreStoreTest {
         var restore = new RestoreStore(store, store, "staging/", /* writes= */ true, from);
         store.setFaults(call -> call.operation() == Operation.COPY ? Outcome.FAIL : Outcome.SUCCEED);
 
-        assertFalse(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to)).isDamage());
+        assertFalse(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to))
+                .isDamage());
         store.corrupt(from.getKey(), 0);
-        assertTrue(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to)).isDamage());
+        assertTrue(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to))
+                .isDamage());
     }
 }

@@ -244,7 +244,6 @@ class PartitionBackupTest {
 
         String copy = assertRestores(cluster.read(SOURCE), backup);
 
-        
         fill(copy, 30);
         List<String> expected = cluster.read(copy);
         cluster.policies.put(copy, tiered);
@@ -260,11 +259,15 @@ class PartitionBackupTest {
         cluster.create(COPY, backup, 1, 2, 3);
         cluster.leader(COPY);
         Cut cut = capture(COPY);
-        StoredObjects.copies(hasBegun ? cluster.describe(backup).getObjectsList().getLast() : backup.getDescription()).forEach(copy -> cluster.store.lose(copy.getKey()));
+        StoredObjects.copies(
+                        hasBegun ? cluster.describe(backup).getObjectsList().getLast() : backup.getDescription())
+                .forEach(copy -> cluster.store.lose(copy.getKey()));
         SteppedCluster.Node late = cluster.start(3);
         cluster.runFor(3_000);
         assertNull(late.replica(COPY));
-        assertEquals(RestoreProgress.Cause.BACKUP, late.lifecycle.restores().getFirst().cause());
+        assertEquals(
+                RestoreProgress.Cause.BACKUP,
+                late.lifecycle.restores().getFirst().cause());
 
         cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
         cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
@@ -327,7 +330,9 @@ class PartitionBackupTest {
         cluster.create("other", null, 1);
         cluster.leader("other");
         assertFalse(node.lifecycle.restores().getFirst().error().isEmpty());
-        assertNotEquals(RestoreProgress.Cause.BACKUP, node.lifecycle.restores().getFirst().cause());
+        assertNotEquals(
+                RestoreProgress.Cause.BACKUP,
+                node.lifecycle.restores().getFirst().cause());
         node.disk.leaveFree(0);
         cluster.store.setDown(false);
         cluster.runUntil(() -> node.lifecycle.restores().getFirst().cause() == RestoreProgress.Cause.SPACE);

@@ -149,7 +149,8 @@ class RemoteReadTest {
     @ValueSource(booleans = {true, false})
     void aBadIndexIsRebuilt(boolean isLost) throws Exception {
         upload(batches(40, 100_000), 8 * MIB);
-        String key = objects.keys().segmentIndex(topicId, 0, segments.getFirst()).getKey();
+        String key =
+                objects.keys().segmentIndex(topicId, 0, segments.getFirst()).getKey();
         if (isLost) {
             store.lose(key);
         } else {

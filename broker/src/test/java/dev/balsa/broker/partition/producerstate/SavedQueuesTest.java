@@ -111,7 +111,8 @@ class SavedQueuesTest {
     void aBackupHasTheEarlierCaptureWithoutLocks() throws IOException {
         SavedQueues captured = producers.captureQueues();
         apply(4, new QueueChange.Finish(3, 10, RecordOutcome.ACCEPTED));
-        byte[] bytes = CapturedState.of(producers, RemoteSegments.NONE, captured).encode(4, 10);
+        byte[] bytes =
+                CapturedState.of(producers, RemoteSegments.NONE, captured).encode(4, 10);
         assertEquals(
                 7,
                 queue(CapturedState.decode(() -> new ByteArrayInputStream(bytes)))
