@@ -6,17 +6,24 @@ from google.protobuf.internal import containers as _containers, enum_type_wrappe
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class BackupCondition(int, metaclass=_enum.EnumTypeWrapper): ...
+BACKUP_CONDITION_UNSPECIFIED: BackupCondition
+BACKUP_CONDITION_INTACT: BackupCondition
+BACKUP_CONDITION_DAMAGED: BackupCondition
+
 class BackupJobKind(int, metaclass=_enum.EnumTypeWrapper): ...
 BACKUP_JOB_KIND_UNSPECIFIED: BackupJobKind
 BACKUP_JOB_KIND_BACKUP: BackupJobKind
 BACKUP_JOB_KIND_RESTORE_CLUSTER: BackupJobKind
 BACKUP_JOB_KIND_RESTORE_TOPIC: BackupJobKind
+BACKUP_JOB_KIND_DRY_RUN: BackupJobKind
 
 class BackupJobState(int, metaclass=_enum.EnumTypeWrapper): ...
 BACKUP_JOB_STATE_UNSPECIFIED: BackupJobState
 BACKUP_JOB_STATE_RUNNING: BackupJobState
 BACKUP_JOB_STATE_COMPLETE: BackupJobState
 BACKUP_JOB_STATE_FAILED: BackupJobState
+BACKUP_JOB_STATE_PARTIAL: BackupJobState
 
 class Backup(_message.Message):
     backup_id: str
@@ -28,7 +35,16 @@ class Backup(_message.Message):
     size_bytes: int
     uploaded_bytes: int
     commit_hold_ms: int
-    def __init__(self, *, backup_id: str | None = ..., cluster_id: str | None = ..., cut_time_ms: int | None = ..., scheduled: bool | None = ..., topic_count: int | None = ..., partition_count: int | None = ..., size_bytes: int | None = ..., uploaded_bytes: int | None = ..., commit_hold_ms: int | None = ...) -> None: ...
+    condition: BackupCondition
+    def __init__(self, *, backup_id: str | None = ..., cluster_id: str | None = ..., cut_time_ms: int | None = ..., scheduled: bool | None = ..., topic_count: int | None = ..., partition_count: int | None = ..., size_bytes: int | None = ..., uploaded_bytes: int | None = ..., commit_hold_ms: int | None = ..., condition: BackupCondition | None = ...) -> None: ...
+
+class LostRange(_message.Message):
+    topic: str
+    partition: int
+    start_offset: int
+    end_offset: int
+    cause: str
+    def __init__(self, *, topic: str | None = ..., partition: int | None = ..., start_offset: int | None = ..., end_offset: int | None = ..., cause: str | None = ...) -> None: ...
 
 class BackupJob(_message.Message):
     job_id: str
@@ -43,7 +59,9 @@ class BackupJob(_message.Message):
     total_partitions: int
     error: str
     warnings: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, *, job_id: str | None = ..., kind: BackupJobKind | None = ..., state: BackupJobState | None = ..., backup_id: str | None = ..., start_time_ms: int | None = ..., phase: str | None = ..., done_bytes: int | None = ..., total_bytes: int | None = ..., done_partitions: int | None = ..., total_partitions: int | None = ..., error: str | None = ..., warnings: _t.Iterable[str] | None = ...) -> None: ...
+    lost: _containers.RepeatedCompositeFieldContainer[LostRange]
+    total_lost: int
+    def __init__(self, *, job_id: str | None = ..., kind: BackupJobKind | None = ..., state: BackupJobState | None = ..., backup_id: str | None = ..., start_time_ms: int | None = ..., phase: str | None = ..., done_bytes: int | None = ..., total_bytes: int | None = ..., done_partitions: int | None = ..., total_partitions: int | None = ..., error: str | None = ..., warnings: _t.Iterable[str] | None = ..., lost: _t.Iterable[LostRange] | None = ..., total_lost: int | None = ...) -> None: ...
 
 class CreateBackupRequest(_message.Message):
     request_id: str
@@ -56,23 +74,51 @@ class CreateBackupResponse(_message.Message):
     def __init__(self, *, job: BackupJob | None = ...) -> None: ...
 
 class ListBackupsRequest(_message.Message):
-    def __init__(self) -> None: ...
+    source_url: str
+    def __init__(self, *, source_url: str | None = ...) -> None: ...
 
 class ListBackupsResponse(_message.Message):
     backups: _containers.RepeatedCompositeFieldContainer[Backup]
     problems: _containers.RepeatedCompositeFieldContainer[ObjectProblem]
-    def __init__(self, *, backups: _t.Iterable[Backup] | None = ..., problems: _t.Iterable[ObjectProblem] | None = ...) -> None: ...
+    cluster_id: str
+    def __init__(self, *, backups: _t.Iterable[Backup] | None = ..., problems: _t.Iterable[ObjectProblem] | None = ..., cluster_id: str | None = ...) -> None: ...
+
+class DescribeBackupRequest(_message.Message):
+    backup_id: str
+    source_url: str
+    def __init__(self, *, backup_id: str | None = ..., source_url: str | None = ...) -> None: ...
+
+class DescribeBackupResponse(_message.Message):
+
+    class Partition(_message.Message):
+        start_offset: int
+        end_offset: int
+        size_bytes: int
+        def __init__(self, *, start_offset: int | None = ..., end_offset: int | None = ..., size_bytes: int | None = ...) -> None: ...
+
+    class Topic(_message.Message):
+        name: str
+        replication_factor: int
+        configs: _t.MutableMapping[str, str]
+        partitions: _containers.RepeatedCompositeFieldContainer[DescribeBackupResponse.Partition]
+        def __init__(self, *, name: str | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., partitions: _t.Iterable[DescribeBackupResponse.Partition] | None = ...) -> None: ...
+    backup: Backup
+    topics: _containers.RepeatedCompositeFieldContainer[DescribeBackupResponse.Topic]
+    lost: _containers.RepeatedCompositeFieldContainer[LostRange]
+    def __init__(self, *, backup: Backup | None = ..., topics: _t.Iterable[DescribeBackupResponse.Topic] | None = ..., lost: _t.Iterable[LostRange] | None = ...) -> None: ...
 
 class ObjectProblem(_message.Message):
     key: str
     problem: str
-    def __init__(self, *, key: str | None = ..., problem: str | None = ...) -> None: ...
+    recoverable: bool
+    def __init__(self, *, key: str | None = ..., problem: str | None = ..., recoverable: bool | None = ...) -> None: ...
 
 class VerifyBackupRequest(_message.Message):
     backup_id: str
     page_token: str
     no_forward: bool
-    def __init__(self, *, backup_id: str | None = ..., page_token: str | None = ..., no_forward: bool | None = ...) -> None: ...
+    source_url: str
+    def __init__(self, *, backup_id: str | None = ..., page_token: str | None = ..., no_forward: bool | None = ..., source_url: str | None = ...) -> None: ...
 
 class VerifyBackupResponse(_message.Message):
     problems: _containers.RepeatedCompositeFieldContainer[ObjectProblem]
@@ -98,7 +144,11 @@ class RestoreBackupRequest(_message.Message):
     request_id: str
     no_forward: bool
     configs: _t.MutableMapping[str, str]
-    def __init__(self, *, backup_id: str | None = ..., topic: str | None = ..., new_name: str | None = ..., replication_factor: int | None = ..., request_id: str | None = ..., no_forward: bool | None = ..., configs: _t.Mapping[str, str] | None = ...) -> None: ...
+    source_url: str
+    dry_run: bool
+    partial: bool
+    past_backup: bool
+    def __init__(self, *, backup_id: str | None = ..., topic: str | None = ..., new_name: str | None = ..., replication_factor: int | None = ..., request_id: str | None = ..., no_forward: bool | None = ..., configs: _t.Mapping[str, str] | None = ..., source_url: str | None = ..., dry_run: bool | None = ..., partial: bool | None = ..., past_backup: bool | None = ...) -> None: ...
 
 class RestoreBackupResponse(_message.Message):
     job: BackupJob
@@ -112,6 +162,25 @@ class CancelRestoreResponse(_message.Message):
     job: BackupJob
     def __init__(self, *, job: BackupJob | None = ...) -> None: ...
 
+class ScrubStoreRequest(_message.Message):
+    quick: bool
+    no_forward: bool
+    def __init__(self, *, quick: bool | None = ..., no_forward: bool | None = ...) -> None: ...
+
+class ScrubStoreResponse(_message.Message):
+    number: int
+    def __init__(self, *, number: int | None = ...) -> None: ...
+
+class ScrubStatus(_message.Message):
+    completed: int
+    read_time_ms: int
+    checked_objects: int
+    checked_bytes: int
+    error: str
+    damage: _containers.RepeatedScalarFieldContainer[str]
+    repaired_objects: int
+    def __init__(self, *, completed: int | None = ..., read_time_ms: int | None = ..., checked_objects: int | None = ..., checked_bytes: int | None = ..., error: str | None = ..., damage: _t.Iterable[str] | None = ..., repaired_objects: int | None = ...) -> None: ...
+
 class GetBackupStatusRequest(_message.Message):
     no_forward: bool
     def __init__(self, *, no_forward: bool | None = ...) -> None: ...
@@ -122,4 +191,5 @@ class GetBackupStatusResponse(_message.Message):
     interval_ms: int
     keep: int
     store_url: str
-    def __init__(self, *, jobs: _t.Iterable[BackupJob] | None = ..., latest: Backup | None = ..., interval_ms: int | None = ..., keep: int | None = ..., store_url: str | None = ...) -> None: ...
+    scrub: ScrubStatus
+    def __init__(self, *, jobs: _t.Iterable[BackupJob] | None = ..., latest: Backup | None = ..., interval_ms: int | None = ..., keep: int | None = ..., store_url: str | None = ..., scrub: ScrubStatus | None = ...) -> None: ...

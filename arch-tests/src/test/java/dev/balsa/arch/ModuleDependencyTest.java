@@ -115,7 +115,7 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
-    /** The implementation depends on the interface. {@code LogDirectories} is the one class that opens it. */
+    /** The implementation depends on the interface, whose only entry points to it are the two classes named here. */
     @Test
     void logInterfaceDoesNotDependOnItsImplementation() {
         noClasses()
@@ -123,6 +123,8 @@ class ModuleDependencyTest {
                 .resideInAnyPackage(LOG_INTERFACE)
                 .and()
                 .doNotHaveSimpleName("LogDirectories")
+                .and()
+                .doNotHaveSimpleName("SegmentFormat")
                 .should()
                 .dependOnClassesThat(LOG_INTERNALS)
                 .check(Product.CLASSES);

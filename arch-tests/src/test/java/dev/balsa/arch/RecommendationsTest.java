@@ -65,6 +65,7 @@ class RecommendationsTest {
                                     Set.of(
                                             DIRECTORY_ID,
                                             DynamicOptions.STORE_TAKEOVER.name(),
+                                            DynamicOptions.STORE_FROZEN.name(),
                                             DynamicOptions.LEADER_THROTTLE,
                                             DynamicOptions.FOLLOWER_THROTTLE))
                             .flatMap(Set::stream),

@@ -3,6 +3,7 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.ScannedSegment;
+import dev.balsa.log.SegmentFormat;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
@@ -53,7 +54,7 @@ public record SegmentRebuild(ObjectStore store) {
             if (listed.key().startsWith(key.substring(0, key.lastIndexOf('.')) + "-")
                     && listed.key().endsWith(".idx")
                     && listed.sizeBytes() <= StoredObjects.MAX_BYTES) {
-                return ScannedSegment.outline(StoredObjects.get(store, listed.key(), 0, (int) listed.sizeBytes()));
+                return SegmentFormat.outline(StoredObjects.get(store, listed.key(), 0, (int) listed.sizeBytes()));
             }
         }
         return Optional.empty();

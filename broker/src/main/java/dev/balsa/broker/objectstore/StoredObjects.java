@@ -3,6 +3,7 @@ package dev.balsa.broker.objectstore;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.balsa.log.ScannedSegment;
+import dev.balsa.log.SegmentFormat;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
@@ -207,7 +208,7 @@ public final class StoredObjects {
     public static ScannedSegment scan(ObjectStore store, StoredObject segment, Consumer<Entry> visitor)
             throws IOException {
         try {
-            return ScannedSegment.of(open(store, segment), segment.getSizeBytes(), visitor);
+            return SegmentFormat.scan(open(store, segment), segment.getSizeBytes(), visitor);
         } catch (CorruptEntryException e) {
             throw new ObjectStoreException(
                     Kind.CORRUPT, "the object " + segment.getKey() + " is corrupt (" + e.getMessage() + ")", e);

@@ -44,7 +44,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -604,7 +603,7 @@ class CommandEvaluatorTest {
         image = new ImageBuilder(image)
                 .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
                 .apply(new MetadataRecord.BackupsChanged(
-                        image.backups().withLatest(Optional.of(BackupManifest.getDefaultInstance()))))
+                        image.backups().withBackup(BackupManifest.getDefaultInstance())))
                 .image();
 
         execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(List.of(options))));

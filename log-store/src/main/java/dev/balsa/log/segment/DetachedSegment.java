@@ -3,6 +3,7 @@ package dev.balsa.log.segment;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.ScannedSegment;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SegmentFormat;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
@@ -27,7 +28,7 @@ public final class DetachedSegment {
 
     private DetachedSegment() {}
 
-    /** As {@link ScannedSegment#of}. */
+    /** As {@link SegmentFormat#scan}. */
     public static ScannedSegment scan(InputStream file, long sizeBytes, Consumer<Entry> visitor) throws IOException {
         var in = new CheckedInputStream(file, new CRC32C());
         var stats = new SegmentStats(readHeader(in), INDEX_INTERVAL_BYTES);
@@ -84,7 +85,7 @@ public final class DetachedSegment {
                 index.asReadOnlyBuffer());
     }
 
-    /** As {@link ScannedSegment#encode}. */
+    /** As {@link SegmentFormat#encode}. */
     public static byte[] encode(List<Entry> entries) {
         Entry first = entries.getFirst();
         var prefix = new LogPrefix(
@@ -102,7 +103,7 @@ public final class DetachedSegment {
         return file.array();
     }
 
-    /** As {@link ScannedSegment#outline}. */
+    /** As {@link SegmentFormat#outline}. */
     public static Optional<ScannedSegment.Outline> outline(byte[] indexFile) {
         try {
             SegmentSummary summary =

@@ -2,7 +2,7 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.RemoteSegment;
-import dev.balsa.log.ScannedSegment;
+import dev.balsa.log.SegmentFormat;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.raft.log.Entry;
 import java.io.ByteArrayInputStream;
@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 record SourceSegment(RemoteSegment segment, StoredObject log) {
     /** Makes a segment of consecutive entries. Blocks. */
     static SourceSegment stage(RestoreStore store, String partition, List<Entry> entries) throws IOException {
-        byte[] file = ScannedSegment.encode(entries);
-        RemoteSegment segment = ScannedSegment.of(new ByteArrayInputStream(file), file.length, _ -> {})
+        byte[] file = SegmentFormat.encode(entries);
+        RemoteSegment segment = SegmentFormat.scan(new ByteArrayInputStream(file), file.length, _ -> {})
                 .description();
         return new SourceSegment(
                 segment, store.stage(partition + "/" + segment.extent().baseOffset(), ".log", file));
