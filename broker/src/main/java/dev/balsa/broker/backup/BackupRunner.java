@@ -33,7 +33,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a backup: cuts until one cut is uploaded and checked, commits its manifest, and then writes that to the store. */
+/**
+ * Takes a backup: cuts until one cut is uploaded and checked, commits its manifest, and then writes that to the store.
+ */
 final class BackupRunner implements JobRunner {
     /** Failed cuts delay commits for at most a quarter of the time. */
     private static final int PAUSE_PER_HOLD = 3;

@@ -16,7 +16,9 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Rebuilds a damaged object from other objects of its store. Only its checksum decides that this has worked. Blocks. */
+/**
+ * Rebuilds a damaged object from other objects of its store. Only its checksum decides that this has worked. Blocks.
+ */
 public record ObjectRebuild(ObjectStore store) {
     private static final int MAX_OTHER_BACKUPS = 100;
 

@@ -120,8 +120,8 @@ final class ObjectSweep {
     }
 
     /**
-     * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup loses
-     * its manifest before its data.
+     * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup
+     * loses its manifest before its data.
      */
     CompletableFuture<List<StoredObject>> readManifests(BackupState state) {
         return listManifests().thenCompose(listed -> readManifests(state, listed));

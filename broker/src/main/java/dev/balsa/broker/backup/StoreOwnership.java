@@ -45,7 +45,10 @@ record StoreOwnership(BackupDependencies broker) {
         return check().thenAccept(_ -> {});
     }
 
-    /** Like {@link #requireOwner}, but also fails during a probation or a move of the store. Returns linearizably read metadata. */
+    /**
+     * Like {@link #requireOwner}, but also fails during a probation or a move of the store. Returns linearizably read
+     * metadata.
+     */
     CompletableFuture<MetadataImage> requireMayDelete() {
         return check().thenCompose(checked -> checked.image().isStoreFrozen()
                 ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Finds the tiered objects of existing partitions that no replica lists or ever will: those of a topic whose tiering was
- * turned off, and uploads that were never committed. Control thread only, and for one use.
+ * Finds the tiered objects of existing partitions that no replica lists or ever will: those of a topic whose tiering
+ * was turned off, and uploads that were never committed. Control thread only, and for one use.
  */
 final class UnlistedObjects {
     /** The next pass finds the rest. */

@@ -145,7 +145,9 @@ final class RestoreChecks {
         return warnings;
     }
 
-    /** Returns the options of {@code balsa backup schedule} for the original's schedule, unless this cluster has one. */
+    /**
+     * Returns the options of {@code balsa backup schedule} for the original's schedule, unless this cluster has one.
+     */
     static String omittedSchedule(RestorePlan plan, MetadataImage image) {
         String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
         for (MetadataRecord setting : plan.settings()) {

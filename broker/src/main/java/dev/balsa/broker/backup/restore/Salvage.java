@@ -91,7 +91,9 @@ final class Salvage {
         return !lost.isEmpty();
     }
 
-    /** Damage that a dry run has found only by its download, so that the restore itself would not rebuild the object. */
+    /**
+     * Damage that a dry run has found only by its download, so that the restore itself would not rebuild the object.
+     */
     Optional<String> corruption() {
         return corruption;
     }

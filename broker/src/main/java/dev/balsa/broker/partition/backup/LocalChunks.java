@@ -10,7 +10,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 
-/** Reads the frames of a backup's chunk from a replica again. Only their checksum tells that they are the same. Blocks. */
+/**
+ * Reads the frames of a backup's chunk from a replica again. Only their checksum tells that they are the same. Blocks.
+ */
 public final class LocalChunks {
     private static final int READ_BYTES = 1 << 20;
 
