@@ -127,6 +127,7 @@ final class ControlPlane {
                 identity.brokerId(),
                 storage.logs(),
                 metadata,
+                () -> addresses.current().keySet(),
                 repairs,
                 threads.repairs(),
                 clock,

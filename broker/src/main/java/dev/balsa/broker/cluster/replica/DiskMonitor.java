@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -12,6 +11,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -30,6 +30,7 @@ public final class DiskMonitor {
     private boolean isStateFailureReported;
 
     /**
+     * @param nodes supplies the ids of the nodes with a known address
      * @param entries reads from other brokers
      * @param worker runs blocking repairs
      * @param stateFailure supplies the state database's permanent failure, or null
@@ -39,6 +40,7 @@ public final class DiskMonitor {
             int brokerId,
             LogDirectories logs,
             MetadataSource metadata,
+            Supplier<Set<Integer>> nodes,
             EntrySource entries,
             Executor worker,
             MonotonicClock clock,
@@ -51,14 +53,18 @@ public final class DiskMonitor {
                 .map(store -> new DirectoryMonitor(store, clock))
                 .toList();
         this.repair = new RangeRepair(
-                logs, group -> repairSources(metadata.image(), brokerId, group), entries, worker, clock);
+                logs, group -> repairSources(metadata.image(), nodes.get(), brokerId, group), entries, worker, clock);
     }
 
-    /** Returns the other brokers with a replica of the group, or all others if the image does not list the group. */
-    private static List<Integer> repairSources(MetadataImage image, int brokerId, RaftGroupId group) {
+    /**
+     * Returns the other brokers with a replica of the group, or all other nodes if the image does not list the group.
+     * An image that stops at corrupt metadata entries may not list any broker yet.
+     */
+    private static List<Integer> repairSources(
+            MetadataImage image, Set<Integer> nodes, int brokerId, RaftGroupId group) {
         PartitionAssignment assignment = image.partition(group);
         List<Integer> holders = assignment == null
-                ? image.brokers().values().stream().map(BrokerRegistration::id).toList()
+                ? List.copyOf(nodes)
                 : assignment.partition().replicas().stream()
                         .map(ReplicaId::brokerId)
                         .toList();

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +36,7 @@ class DiskMonitorTest {
                     1,
                     logs,
                     () -> MetadataImage.EMPTY,
+                    Set::of,
                     (_, _, _, _) -> CompletableFuture.failedFuture(new IOException("no peers")),
                     Runnable::run,
                     System::nanoTime,
