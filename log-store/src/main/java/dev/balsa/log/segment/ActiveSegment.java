@@ -203,8 +203,17 @@ final class ActiveSegment {
 
     /** The summary of the closed segment, including the file checksum. */
     SegmentSummary finalSummary() throws IOException {
-        int crc = checksum == null ? FileChecksum.of(directory, path, stats.position()) : (int) checksum.getValue();
+        int crc = checksum == null ? readChecksum() : (int) checksum.getValue();
         return stats.summary().withFile(stats.position(), crc);
+    }
+
+    /** A file that has lost its end must not fail the roll. Reads and the scrub report it, and a peer repairs it. */
+    private int readChecksum() throws IOException {
+        long sizeBytes;
+        try (OpenFiles.Lease file = directory.lease(path)) {
+            sizeBytes = file.handle().size();
+        }
+        return FileChecksum.of(directory, path, Math.min(sizeBytes, stats.position()));
     }
 
     SegmentPosition end() {

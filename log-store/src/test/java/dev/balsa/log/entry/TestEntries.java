@@ -114,7 +114,7 @@ public final class TestEntries {
                         nextOffset,
                         1 + random.nextInt(20),
                         timestampMs,
-                        random.nextInt(maxBodyBytes + 1),
+                        Math.max(1, random.nextInt(maxBodyBytes + 1)),
                         random);
         };
     }
