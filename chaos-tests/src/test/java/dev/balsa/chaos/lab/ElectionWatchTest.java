@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,7 +104,8 @@ class ElectionWatchTest {
             append(first, leads(7, 1, 3));
             append(second, leads(7, 2, 3));
         });
-        assertEquals(List.of(new Elected("orders-0", 1, 3), new Elected("orders-0", 2, 3)), elected);
+        // A background poll can fall between the two logs, so their order is unspecified.
+        assertEquals(Set.of(new Elected("orders-0", 1, 3), new Elected("orders-0", 2, 3)), Set.copyOf(elected));
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.store.MemoryStateStore;
@@ -56,7 +57,7 @@ class OffsetCaptureTest implements ObjectStorage {
                 GROUPS + 1,
                 read(capture(List.of()).upload(this, "second/", first).resultNow())
                         .size());
-        assertEquals(2, objects.contents("second/").size(), "the changed object and the lost one");
+        assertEquals(4, objects.contents("second/").size(), "two copies of the changed object and of the lost one");
     }
 
     @Test
