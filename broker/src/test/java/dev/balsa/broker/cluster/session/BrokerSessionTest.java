@@ -124,6 +124,19 @@ class BrokerSessionTest {
     }
 
     @Test
+    void livenessIsUnknownUntilAHeartbeatSucceeds() {
+        register(1);
+        session.tick();
+        link.heartbeats.getLast().completeExceptionally(failure(ErrorReason.NO_LEADER));
+        assertFalse(session.knowsLiveness());
+
+        nowNanos += 500;
+        session.tick();
+        link.heartbeats.getLast().complete(List.of(1));
+        assertTrue(session.knowsLiveness());
+    }
+
+    @Test
     void retriesRegistration() {
         for (int i = 1; i <= 5; i++) {
             session.tick();
