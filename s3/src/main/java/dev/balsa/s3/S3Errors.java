@@ -10,15 +10,16 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 final class S3Errors {
     private S3Errors() {}
 
-    static ObjectStoreException of(Throwable error, URI url, String key) {
+    /** @param actions what a policy must allow for the request, such as {@code s3:PutObject} */
+    static ObjectStoreException of(Throwable error, URI url, String key, String actions) {
         if (error instanceof ObjectStoreException known) {
             return known;
         }
         if (error instanceof S3Exception response) {
-            return ofResponse(response, url, key);
+            return ofResponse(response, url, key, actions);
         }
         if (error.getCause() != null && !(error instanceof IOException)) {
-            return of(error.getCause(), url, key);
+            return of(error.getCause(), url, key, actions);
         }
         // Other messages can quote a header.
         String cause = error instanceof IOException
@@ -30,10 +31,28 @@ final class S3Errors {
     }
 
     static boolean isMissingKey(S3Exception error) {
-        return code(error).equals("NoSuchKey");
+        return code(error).equals("NoSuchKey") || code(error).equals("NoSuchVersion");
     }
 
-    private static ObjectStoreException ofResponse(S3Exception error, URI url, String key) {
+    static boolean isDenied(S3Exception error) {
+        return error.statusCode() == 403 && (code(error).equals("AccessDenied") || code(error).isEmpty());
+    }
+
+    /** Whether the server, the bucket or the object lacks the feature that a request is about. */
+    static boolean isUnsupported(S3Exception error) {
+        return error.statusCode() == 501
+                || switch (code(error)) {
+                    // For an object without a lock, MinIO 2025-01-20 and SeaweedFS 4.18 differ in code and status.
+                    case "NoSuchObjectLockConfiguration",
+                            "ObjectLockConfigurationNotFoundError",
+                            "InvalidRequest",
+                            "MethodNotAllowed",
+                            "NotImplemented" -> true;
+                    default -> false;
+                };
+    }
+
+    private static ObjectStoreException ofResponse(S3Exception error, URI url, String key, String actions) {
         if (isMissingKey(error)) {
             return ObjectStoreException.notFound(key);
         }
@@ -49,7 +68,7 @@ final class S3Errors {
             default ->
                 switch (error.statusCode()) {
                     case 401, 403 ->
-                        "check that the broker's credentials are right and allow s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject";
+                        "check that the broker's credentials are right and allow " + actions;
                     case 301, 404, 405 -> "check the bucket in object.store.url, and the object.store.s3 options";
                     default -> "";
                 };

@@ -3,6 +3,7 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
@@ -26,6 +27,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -40,13 +42,9 @@ import java.util.stream.Stream;
 record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     private static final int CONCURRENT_READS = 4;
 
-    /**
-     * The manifests in a store that the metadata does not have.
-     *
-     * @param leftovers the ids of deleted backups whose manifests exist
-     */
-    record Listing(List<BackupManifest> unknown, List<ObjectProblem> problems, List<String> leftovers) {
-        static final Listing EMPTY = new Listing(List.of(), List.of(), List.of());
+    /** The manifests in a store that the metadata does not have. */
+    record Listing(List<BackupManifest> unknown, List<ObjectProblem> problems) {
+        static final Listing EMPTY = new Listing(List.of(), List.of());
     }
 
     BackupCatalog(BackupDependencies broker) {
@@ -60,7 +58,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                 .thenComparingLong(
                         one -> isOwn(one) ? one.getSequence() : one.getBackup().getCutTimeMs())
                 .reversed();
-        return list("", state)
+        return list(store -> ManifestListing.ofAll(store, broker.objects().keys()), state)
                 .thenApply(listing -> ListBackupsResponse.newBuilder()
                         .addAllBackups(Stream.concat(state.backups().stream(), listing.unknown.stream())
                                 .sorted(order)
@@ -72,7 +70,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
     }
 
     CompletableFuture<Listing> listOwn() {
-        return list(broker.clusterId() + "/", state());
+        return list(store -> ManifestListing.ofCluster(store, broker.objects().keys()), state());
     }
 
     /** Returns the key of the manifest, whichever cluster wrote it, or fails with {@code BACKUP_NOT_FOUND}. */
@@ -80,15 +78,30 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         if (state().backup(backupId).isPresent()) {
             return CompletableFuture.completedFuture(broker.objects().keys().manifest(backupId));
         }
-        return keys("").thenCompose(keys -> keys.stream()
-                .filter(key -> ObjectKeys.backupId(key).equals(backupId)
-                        && !state().deleted().contains(backupId))
-                .findFirst()
-                .map(CompletableFuture::completedFuture)
-                .orElseGet(() -> Futures.failed(Failure.of(
-                        ErrorReason.BACKUP_NOT_FOUND,
-                        (sourceUrl.isEmpty() ? broker.objects().url() : sourceUrl) + " has no complete backup "
-                                + backupId + "; see `balsa backup list`"))));
+        return read(ObjectStorage.Pool.CONTROL, store -> search(store, backupId))
+                .thenCompose(listing -> listing.keys().stream()
+                        .filter(key -> ObjectKeys.backupId(key).equals(backupId) && !state().isUnwanted(backupId))
+                        .findFirst()
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> Futures.failed(notFound(backupId, listing))));
+    }
+
+    /** A backup of this cluster is found without a listing. Blocks. */
+    private ManifestListing search(ObjectStore store, String backupId) throws IOException {
+        String key = broker.objects().keys().manifest(backupId);
+        return store.head(key).isPresent()
+                ? new ManifestListing(List.of(key), Optional.empty(), Set.of())
+                : ManifestListing.ofAll(store, broker.objects().keys());
+    }
+
+    private Failure notFound(String backupId, ManifestListing listing) {
+        String url = sourceUrl.isEmpty() ? broker.objects().url() : sourceUrl;
+        return Failure.of(
+                ErrorReason.BACKUP_NOT_FOUND,
+                listing.omission()
+                        .map(omission -> url + " does not list backup " + backupId + ", but " + omission)
+                        .orElse(url + " has no complete backup " + backupId + "; see `balsa backup list`"
+                                + (url.startsWith("s3:") ? ", and in a versioned bucket also its option --as-of" : "")));
     }
 
     CompletableFuture<BackupManifest> find(String backupId) {
@@ -109,6 +122,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                     BackupState state = state();
                     return DescribeBackupResponse.newBuilder()
                             .setBackup(describe(manifest, state))
+                            .setProtection(BackupLocks.describe(store, manifest))
                             .addAllTopics(topics(contents, metadata))
                             .addAllLost(Stream.concat(
                                             state.scrub().getDamageList().stream(),
@@ -156,16 +170,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         });
     }
 
-    /** The deletion must be committed in the metadata log. */
-    CompletableFuture<String> remove(String backupId) {
-        String key = broker.objects().keys().manifest(backupId);
-        return new StoreOwnership(broker)
-                .requireMayDelete()
-                .thenCompose(_ -> broker.store(ObjectStorage.Pool.CONTROL, store -> {
-                    StoredObjects.deleteManifest(store, key);
-                    return key;
-                }));
-    }
+    
 
     /** Runs a task on the catalog's store, which need not be writable. */
     <T> CompletableFuture<T> read(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
@@ -190,32 +195,36 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         return ObjectProblem.newBuilder().setKey(key).setProblem(String.valueOf(e.getMessage()));
     }
 
-    private CompletableFuture<List<String>> keys(String folder) {
-        return read(ObjectStorage.Pool.CONTROL, store -> StoredObjects.manifestKeys(store, folder));
-    }
+    
 
-    private CompletableFuture<Listing> list(String folder, BackupState state) {
+    private CompletableFuture<Listing> list(ObjectStorage.Task<ManifestListing> manifests, BackupState state) {
         Set<String> known = state.backups().stream()
                 .map(manifest ->
                         broker.objects().keys().manifest(manifest.getBackup().getBackupId()))
                 .collect(Collectors.toSet());
-        return keys(folder)
-                .thenCompose(keys -> broker.thread()
+        return read(ObjectStorage.Pool.CONTROL, manifests)
+                .thenCompose(listed -> broker.thread()
                         .inBatches(
-                                keys.stream()
-                                        .filter(key -> !known.contains(key))
-                                        .toList(),
+                                listed.keys().stream().filter(key -> !known.contains(key)).toList(),
                                 CONCURRENT_READS,
-                                key -> read(ObjectStorage.Pool.CONTROL, store -> listOne(store, key))))
-                .thenApply(parts -> new Listing(
-                        parts.stream().flatMap(part -> part.unknown.stream()).toList(),
-                        parts.stream().flatMap(part -> part.problems.stream()).toList(),
-                        parts.stream().flatMap(part -> part.leftovers.stream()).toList()));
+                                key -> read(ObjectStorage.Pool.CONTROL, store -> listOne(store, key)))
+                        .thenApply(parts -> join(parts, listed.omission())));
+    }
+
+    private static Listing join(List<Listing> parts, Optional<String> omission) {
+        Stream<ObjectProblem> omitted = omission.stream()
+                .map(cause -> ObjectProblem.newBuilder()
+                        .setKey(ObjectKeys.MANIFESTS)
+                        .setProblem("the list of " + ObjectKeys.MANIFESTS + " may be incomplete: " + cause)
+                        .build());
+        return new Listing(
+                parts.stream().flatMap(part -> part.unknown.stream()).toList(),
+                Stream.concat(omitted, parts.stream().flatMap(part -> part.problems.stream())).toList());
     }
 
     private Listing listOne(ObjectStore store, String key) throws IOException {
-        if (state().deleted().contains(ObjectKeys.backupId(key))) {
-            return new Listing(List.of(), List.of(), List.of(ObjectKeys.backupId(key)));
+        if (state().isUnwanted(ObjectKeys.backupId(key))) {
+            return Listing.EMPTY;
         }
         try {
             BackupManifest manifest = StoredObjects.readManifest(store, key);
@@ -229,12 +238,12 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
             boolean isDiscarded = !isOwn(manifest)
                     && store.head(key).isEmpty()
                     && store.head(manifest.getContents().getKey()).isEmpty();
-            return isDiscarded ? Listing.EMPTY : new Listing(List.of(manifest), List.of(), List.of());
+            return isDiscarded ? Listing.EMPTY : new Listing(List.of(manifest), List.of());
         } catch (ObjectStoreException e) {
             boolean isGone = e.kind() == ObjectStoreException.Kind.NOT_FOUND;
             return isGone
                     ? Listing.EMPTY
-                    : new Listing(List.of(), List.of(problem(key, e).build()), List.of());
+                    : new Listing(List.of(), List.of(problem(key, e).build()));
         }
     }
 

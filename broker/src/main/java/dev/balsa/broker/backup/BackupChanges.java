@@ -86,7 +86,7 @@ final class BackupChanges {
                 .setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
                 .clearPhase()
                 .setError("cancelled by an administrator");
-        return state.withJob(job.build()).withDeleted(backupId);
+        return state.withJob(job.build()).withAbandoned(backupId);
     }
 
     /** Whether the running job needs the backup's objects. */
@@ -109,8 +109,9 @@ final class BackupChanges {
     static BackupState adopt(BackupState state, List<BackupManifest> found) {
         BackupState after = state;
         for (BackupManifest manifest : found) {
-            if (after.backups().size() < BackupState.MAX_BACKUPS) {
-                after = after.withBackup(manifest).withScrub(scrub -> ScrubChanges.addDamagedBackup(scrub, manifest));
+            BackupState added = after.backups().size() < BackupState.MAX_BACKUPS ? after.withFound(manifest) : after;
+            if (added.revision() != after.revision()) {
+                after = added.withScrub(scrub -> ScrubChanges.addDamagedBackup(scrub, manifest));
             }
         }
         return after;

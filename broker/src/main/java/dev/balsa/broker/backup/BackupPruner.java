@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 final class BackupPruner {
     private static final Logger LOG = LoggerFactory.getLogger(BackupPruner.class);
     private static final long RETRY_MS = 2_000;
+    private static final long REFUSED_RETRY_MS = 30_000;
 
     /** Few enough for the metadata to remember them all. */
     private static final int MAX_DELETIONS = 32;
@@ -47,13 +48,16 @@ final class BackupPruner {
         plannedVersion = image.version();
         plan(image)
                 .ifPresent(plan -> work = broker.thread()
-                        .adopt(prune(plan, image.backups()))
+                        .adopt(new BackupRemoval(broker)
+                                .requirePermitted(plan.expired.getFirst().getBackup().getBackupId())
+                                .thenCompose(_ -> prune(plan, image.backups())))
                         .exceptionallyCompose(thrown -> {
                             LOG.debug(
                                     "Cannot delete expired backups yet: {}",
                                     Futures.failure(thrown).message());
                             plannedVersion = -1;
-                            return broker.thread().delay(RETRY_MS);
+                            boolean isRefused = broker.objects().stats().refusedDeletion().isPresent();
+                            return broker.thread().delay(isRefused ? REFUSED_RETRY_MS : RETRY_MS);
                         }));
     }
 
@@ -61,7 +65,7 @@ final class BackupPruner {
     private Optional<Plan> plan(MetadataImage image) {
         BackupState state = image.backups();
         List<BackupManifest> expired =
-                new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.backups()));
+                new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.prunable()));
         List<BackupManifest> intact = expired.isEmpty()
                 ? List.of()
                 : state.backups().stream().filter(one -> !state.isDamaged(one)).toList();
@@ -101,16 +105,24 @@ final class BackupPruner {
             return lost.isEmpty()
                     ? broker.submit(new ControllerCommand.ChangeBackups(
                             image -> delete(plan, image).withScrub(check::addRepairs)))
-                    : Futures.failed(Failure.of(
+                            .thenCompose(_ -> remove(plan)) : Futures.failed(Failure.of(
                             ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
         });
+    }
+
+    private CompletableFuture<Void> remove(Plan plan) {
+        List<String> backupIds = plan.expired.stream()
+                .map(manifest -> manifest.getBackup().getBackupId())
+                .filter(broker.metadata().image().backups()::isUnwanted)
+                .toList();
+        return broker.thread().inBatches(backupIds, 1, new BackupRemoval(broker)::remove).thenAccept(_ -> {});
     }
 
     private BackupState delete(Plan plan, MetadataImage image) {
         BackupState state = image.backups();
         if (state.backups().contains(plan.survivor) && !state.isDamaged(plan.survivor) && !image.isStoreFrozen()) {
             for (BackupManifest manifest :
-                    BackupSchedule.of(image, broker.config()).expired(state.backups())) {
+                    BackupSchedule.of(image, broker.config()).expired(state.prunable())) {
                 String backupId = manifest.getBackup().getBackupId();
                 if (plan.expired.contains(manifest) && !BackupChanges.isInUse(state, backupId)) {
                     state = state.withDeleted(backupId);

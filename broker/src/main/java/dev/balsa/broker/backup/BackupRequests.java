@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -85,6 +86,7 @@ public final class BackupRequests implements BackupApi.Operations {
                 job,
                 image -> new BackupCatalog(broker, request.getSourceUrl())
                         .find(request.getBackupId())
+                        .thenCompose(manifest -> adopt(request, manifest, image.backups()).thenApply(_ -> manifest))
                         .thenApply(manifest -> StoredBackupJob.newBuilder()
                                 .setJob(job)
                                 .setRestore(request)
@@ -92,6 +94,16 @@ public final class BackupRequests implements BackupApi.Operations {
                                 .setFencedDirectories(image.fenced().size())
                                 .build())
                         .thenCompose(stored -> restores.prepare(stored, image)));
+    }
+
+    /** A backup of this cluster that has come back is restored like any other, once the metadata has it again. */
+    private CompletableFuture<Void> adopt(RestoreBackupRequest request, BackupManifest manifest, BackupState before) {
+        if (!request.getSourceUrl().isEmpty() || !before.deleted().contains(request.getBackupId())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return broker.submit(new ControllerCommand.ChangeBackups(image -> image.backups().deleted().equals(before.deleted())
+                ? BackupChanges.adopt(image.backups(), List.of(manifest))
+                : image.backups()));
     }
 
     @Override
@@ -158,13 +170,17 @@ public final class BackupRequests implements BackupApi.Operations {
                     // A job can be cancelled while the store is down.
                     if (state.jobs().stream()
                                     .anyMatch(job -> job.getJob().getBackupId().equals(backupId) && !job.hasManifest())
-                            && state.deleted().contains(backupId)) {
+                            && state.isUnwanted(backupId)) {
                         return CompletableFuture.completedFuture(null);
                     }
-                    CompletableFuture<?> committed = state.deleted().contains(backupId)
+                    CompletableFuture<?> committed = state.isUnwanted(backupId)
                             ? CompletableFuture.completedFuture(null)
                             : commitDeletion(context, backupId);
-                    return committed.thenCompose(_ -> catalog.remove(backupId)).thenAccept(_ -> {});
+                    return committed
+                            .thenCompose(_ -> new BackupRemoval(broker).remove(backupId))
+                            .exceptionallyCompose(thrown -> isRepeated(backupId, thrown)
+                                    ? CompletableFuture.completedFuture(null)
+                                    : CompletableFuture.failedFuture(thrown));
                 });
     }
 
@@ -206,11 +222,15 @@ public final class BackupRequests implements BackupApi.Operations {
         return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
     }
 
+    private boolean isRepeated(String backupId, Throwable thrown) {
+        return Futures.failure(thrown).reason() == ErrorReason.BACKUP_NOT_FOUND
+                && broker.metadata().image().backups().deleted().contains(backupId);
+    }
+
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
         return catalog.locate(backupId)
                 .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
-                        ? new StoreOwnership(broker).requireMayDelete()
-                        : Futures.failed(Failures.invalid("backup " + backupId
+                        ? new BackupRemoval(broker).requirePermitted(backupId) : Futures.failed(Failures.invalid("backup " + backupId
                                 + " belongs to another cluster; delete it there. If that cluster is gone, remove " + key
                                 + " and its copy below " + ObjectKeys.MANIFEST_COPIES
                                 + " from the store, and after its last backup everything under clusters/<its id>/")))

@@ -132,25 +132,35 @@ final class BackupRunner implements JobRunner {
                 ScrubChanges.keys(broker.metadata().image().backups().scrub());
 
         var checked = new AtomicLong();
-        var check = new StoreCheck(broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> {
+        Runnable onChecked = () -> {
             if (checked.incrementAndGet() > mostChecked) {
                 mostChecked = checked.get();
                 job.progressed();
             }
-        }));
+        };
+        var check = new StoreCheck(
+                broker, new StoreCheck.Scope(_ -> true, doubtful::contains, job::isActive, _ -> onChecked.run()));
         return broker.thread()
                 .adopt(broker.objects().requireShared(manifest.getContents()))
                 .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)))
                 .thenCompose(_ -> check.candidate(manifest))
-                .thenCompose(_ -> Futures.attempt(() -> commit(manifest, warnings, check)));
+                .thenCompose(_ -> Futures.of(() -> lostRanges(check)))
+                .thenCompose(lost -> {
+                    job.phase("checking locks");
+                    var locks = new BackupLocks(broker, manifest, key -> !check.isDamaged(key), job::isActive, onChecked);
+                    return locks.extend().thenCompose(protection -> commit(
+                            manifest.toBuilder().setProtection(protection),
+                            Stream.concat(warnings.stream(), locks.warning().stream()).toList(),
+                            lost,
+                            check));
+                });
     }
 
     /**
      * Records that the topic itself has lost make the backup a partial one, since they would otherwise prevent all
-     * backups. The first manifest stands, so that every controller writes the same bytes.
+     * backups.
      */
-    private CompletableFuture<Void> commit(BackupManifest manifest, List<String> warnings, StoreCheck check)
-            throws FailureException {
+    private LostRanges lostRanges(StoreCheck check) throws FailureException {
         var lost = new LostRanges();
         for (ObjectDamage damage : check.findings()) {
             broker.objects().suspect(damage.getKey());
@@ -164,7 +174,12 @@ final class BackupRunner implements JobRunner {
                         .toException();
             }
         }
-        BackupManifest.Builder checked = manifest.toBuilder();
+        return lost;
+    }
+
+    /** The first manifest stands, so that every controller writes the same bytes. */
+    private CompletableFuture<Void> commit(
+            BackupManifest.Builder checked, List<String> warnings, LostRanges lost, StoreCheck check) {
         if (!lost.isEmpty()) {
             checked.getBackupBuilder().setCondition(BackupCondition.BACKUP_CONDITION_DAMAGED);
         }
@@ -289,7 +304,7 @@ final class BackupRunner implements JobRunner {
                 error,
                 new ControllerCommand.ChangeBackups(
                         image -> image.backups().running().orElseThrow().hasManifest()
-                                ? image.backups().withDeleted(backupId)
+                                ? image.backups().withAbandoned(backupId)
                                 : image.backups()));
     }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * On the active controller, starts scheduled backups and has the expired ones deleted. Between jobs, it also adds the
- * backups that the store has and the metadata lacks, as after a forced recovery. Control thread only.
+ * backups that the store has and the metadata lacks, as after a forced recovery or an undeletion. Control thread only.
  */
 public final class BackupScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
@@ -96,11 +96,9 @@ public final class BackupScheduler {
 
     private CompletableFuture<Void> review(Basis basis) {
         return catalog.listOwn()
-                .thenCompose(own -> broker.thread()
-                        .inBatches(own.leftovers(), 1, catalog::remove)
-                        .thenCompose(_ -> own.unknown().isEmpty()
+                .thenCompose(own -> own.unknown().isEmpty()
                                 ? CompletableFuture.completedFuture(null)
-                                : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown()))));
+                                : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown())));
     }
 
     /** Has no effect if the basis has changed. */

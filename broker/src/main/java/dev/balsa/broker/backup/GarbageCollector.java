@@ -37,7 +37,7 @@ public final class GarbageCollector {
     private static final long MIN_RETRY_MS = 1_000;
     private static final int MAX_REMOVED_TOMBSTONES = 1_000;
     private static final int FAILURES_BEFORE_REPORT = 3;
-    private static final long MIN_CLAIM_INTERVAL_MS = 10_000;
+    
 
     /** Asks any broker, including this one, about its replicas. Non-blocking. */
     public interface LogStarts {
@@ -48,7 +48,7 @@ public final class GarbageCollector {
     private record Trigger(
             int term,
             List<StoredBackupJob> jobs,
-            List<String> deletedBackups,
+            List<String> deletedBackups, List<String> unfinishedDeletions,
             long tombstones,
             long takeover,
             int fences) {}
@@ -60,15 +60,14 @@ public final class GarbageCollector {
     private final LogStarts logStarts;
     private final ObjectSweep backupData;
     private final ObjectSweep tiered;
+ private final ClaimKeeper claims;
     private final Map<UUID, Long> emptySinceNanos = new TreeMap<>();
     private @Nullable Trigger handled;
     private @Nullable Deferred deferred;
     private long countedVersion = -1;
     private long tombstones;
     private long dueNanos;
-    private CompletableFuture<Void> claim = CompletableFuture.completedFuture(null);
-    private long claimCheckedNanos;
-    private long claimDueNanos;
+    private long tieredKeysHash;
     private boolean hasTieredTopics;
     private int failures;
     private boolean isRunning;
@@ -77,6 +76,7 @@ public final class GarbageCollector {
     public GarbageCollector(BackupDependencies broker, LogStarts logStarts) {
         this.broker = broker;
         this.logStarts = logStarts;
+ this.claims = new ClaimKeeper(broker);
         this.backupData = new ObjectSweep(broker, broker.objects().keys().backupData());
         this.tiered = new ObjectSweep(broker, broker.objects().keys().topics());
     }
@@ -88,17 +88,13 @@ public final class GarbageCollector {
 
     /** Starts a pass if one is due. */
     public void tick() {
-        if (broker.objects().url().isEmpty() || !claim.isDone()) {
-            return;
+        if (broker.objects().url().isEmpty() || claims.isUpdating()) { return;
         }
         MetadataImage image = broker.metadata().image();
         int term = broker.controller().leadingTerm();
         if (isRunning) {
-            // A pass can outlast the probation of a copy, which would take the silence for this cluster's end.
-            if (term != 0
-                    && broker.millisSince(claimCheckedNanos) >= MIN_CLAIM_INTERVAL_MS
-                    && !StoreOwnership.isOnProbation(image)) {
-                renewClaimIfDue();
+            if (term != 0 && !image.isStoreFrozen()) {
+                claims.poll(image, /* isCollecting= */ true);
             }
             return;
         }
@@ -123,8 +119,7 @@ public final class GarbageCollector {
         var trigger = new Trigger(
                 term,
                 image.backups().jobs(),
-                image.backups().deleted(),
-                tombstones,
+                image.backups().deleted(), image.backups().deleting(), tombstones,
                 StoreOwnership.takeover(image),
                 image.fenced().size());
         if (!trigger.equals(handled) || broker.clock().nanos() - dueNanos >= 0) {
@@ -132,41 +127,30 @@ public final class GarbageCollector {
                     || handled.term() != term
                     || handled.takeover() != trigger.takeover()
                     || handled.fences() != trigger.fences()) {
-                // During a probation, an original that is still running renews its claim first.
-                claimDueNanos =
-                        broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * claimIntervalNanos() : 0);
+                claims.restart(image);
+            } else if (!trigger.equals(handled)) {
+                claims.onActivity();
             }
             handled = trigger;
             isRunning = true;
             var _ = broker.thread()
-                    .start(this::runPass)
+                    .start(() -> runPass(image))
                     .whenCompleteAsync((_, thrown) -> onPassEnded(thrown), broker.thread());
+        } else {
+            claims.poll(image, /* isCollecting= */ false);
         }
     }
 
     /** Continues if the claim cannot be written, since a full store depends on deletions. */
-    private CompletableFuture<Void> runPass() {
-        renewClaimIfDue();
-        CompletableFuture<Void> claimed = claim;
-        return claimed.handle((_, _) -> new StoreOwnership(broker))
-                .thenCompose(StoreOwnership::requireMayDelete)
-                .thenCompose(image -> CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed));
-    }
-
-    private void renewClaimIfDue() {
-        if (claim.isDone()) {
-            claimCheckedNanos = broker.clock().nanos();
-            claim = claimCheckedNanos - claimDueNanos < 0
-                    ? CompletableFuture.completedFuture(null)
-                    : new StoreOwnership(broker)
-                            .renew()
-                            .thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
-        }
-    }
-
-    private long claimIntervalNanos() {
-        return TimeUnit.MILLISECONDS.toNanos(
-                Math.max(MIN_CLAIM_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS)));
+    private CompletableFuture<Void> runPass(MetadataImage start) {
+        CompletableFuture<Void> claimed = claims.update(start);
+        return claimed.exceptionally(_ -> null)
+                .thenCompose(_ -> broker.thread()
+                        .inBatches(start.backups().deleting(), 1, new BackupRemoval(broker)::remove))
+                .thenCompose(_ -> new StoreOwnership(broker).requireMayDelete())
+                .thenCompose(image -> claims.mayCollect()
+                        ? CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)
+                        : claimed);
     }
 
     private static boolean hasBackups(MetadataImage image) {
@@ -180,7 +164,7 @@ public final class GarbageCollector {
         if (!hasBackups(image)) {
             return CompletableFuture.completedFuture(null);
         }
-        // A delayed upload can bring back the manifest of a backup that has no data left.
+        // A delayed upload can create the manifest of an abandoned backup that has no data left.
         return backupData.readManifests(image.backups()).thenCompose(_ -> backupData.run(image, _ -> true));
     }
 
@@ -196,13 +180,24 @@ public final class GarbageCollector {
 
     private CompletableFuture<Void> collectDeleted(MetadataImage image) {
         deferred = null;
-        CompletableFuture<Set<String>> unlisted = image.hasTieredTopics()
-                ? new UnlistedObjects(broker, image).find()
+        CompletableFuture<Set<String>> unlisted = image.hasTieredTopics() ? findUnlisted(image)
                 : CompletableFuture.completedFuture(Set.of());
         return unlisted.thenCompose(keys -> broker.thread().adopt(DeletedRecords.collect(image, logStarts, keys)))
                 .thenCompose(records -> records.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : broker.readImage().thenCompose(after -> sweepOrDefer(records, after)));
+    }
+
+    private CompletableFuture<Set<String>> findUnlisted(MetadataImage image) {
+        var unlisted = new UnlistedObjects(broker, image);
+        return unlisted.find().thenApply(keys -> {
+            // The metadata does not show the uploads of tiered segments.
+            if (tieredKeysHash != unlisted.keysHash()) {
+                tieredKeysHash = unlisted.keysHash();
+                claims.onActivity();
+            }
+            return keys;
+        });
     }
 
     private CompletableFuture<Void> sweepOrDefer(DeletedRecords records, MetadataImage after) {
@@ -260,8 +255,6 @@ public final class GarbageCollector {
                 }
             }
         }
-        long delayNanos = TimeUnit.MILLISECONDS.toNanos(delayMs);
-        long untilClaimNanos = claimDueNanos - broker.clock().nanos();
-        dueNanos = broker.clock().nanos() + (untilClaimNanos > 0 ? Math.min(delayNanos, untilClaimNanos) : delayNanos);
+        dueNanos = broker.clock().nanos() + claims.limitDelayNanos(TimeUnit.MILLISECONDS.toNanos(delayMs));
     }
 }

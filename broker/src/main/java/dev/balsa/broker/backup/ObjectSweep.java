@@ -2,12 +2,15 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ListingPages;
+import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.BackupManifest;
@@ -73,6 +76,9 @@ final class ObjectSweep {
     private CompletableFuture<Void> list(
             ListingPages pages, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
         return call(pages::next).thenCompose(page -> {
+            if (pages.doubt().isPresent()) {
+                return Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, pages.doubt().get()));
+            }
             page.stream().map(ObjectStore.Listed::key).filter(isCandidate).forEach(batch::add);
             if (!pages.hasNext()) {
                 return sweep(batch, basis);
@@ -100,7 +106,9 @@ final class ObjectSweep {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
                         boolean isCurrent =
                                 after.backups().deleted().equals(image.backups().deleted())
-                                        && after.fenced().equals(basis.fenced());
+                                // The store can still refuse these deletions.
+                                && image.backups().deleting().isEmpty()
+                                && after.fenced().equals(basis.fenced());
                         return isCurrent
                                 ? readManifests(image.backups(), listed)
                                         .thenApply(found -> Stream.concat(
@@ -116,25 +124,25 @@ final class ObjectSweep {
     }
 
     private CompletableFuture<List<String>> listManifests() {
-        return call(store -> StoredObjects.manifestKeys(store, keys.clusterId() + "/"));
+        return call(store -> ManifestListing.complete(store, keys));
     }
 
     /**
-     * Returns the contents objects of this cluster's backups, whether or not the store lists them. A deleted backup
-     * loses its manifest before its data.
+     * Returns the contents objects of this cluster's backups, whether the metadata or only the store has them. An
+     * abandoned backup loses its manifest before its data.
      */
     CompletableFuture<List<StoredObject>> readManifests(BackupState state) {
         return listManifests().thenCompose(listed -> readManifests(state, listed));
     }
 
     private CompletableFuture<List<StoredObject>> readManifests(BackupState state, List<String> listed) {
-        Set<String> deleted = state.deleted().stream().map(keys::manifest).collect(Collectors.toSet());
+        Set<String> abandoned = state.abandoned().stream().map(keys::manifest).collect(Collectors.toSet());
         Set<String> known = state.backups().stream()
                 .map(manifest -> keys.manifest(manifest.getBackup().getBackupId()))
                 .collect(Collectors.toSet());
         return each(
                         listed.stream().filter(key -> !known.contains(key)).toList(),
-                        key -> deleted.contains(key)
+                        key -> abandoned.contains(key)
                                 ? call(store -> {
                                     StoredObjects.deleteManifest(store, key);
                                     return Optional.<BackupManifest>empty();

@@ -1,5 +1,6 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.ScannedSegment;
@@ -63,8 +64,7 @@ public record SegmentRebuild(ObjectStore store) {
     /** Returns the chunks with entries of the segment, by their end. A damaged backup contributes none. */
     private NavigableMap<Long, NeededObject> chunks(String key, ScannedSegment.Outline outline) throws IOException {
         NavigableMap<Long, NeededObject> chunks = new TreeMap<>();
-        List<String> manifests = StoredObjects.manifestKeys(
-                        store, ObjectKeys.ofOwner(key).clusterId() + "/")
+        List<String> manifests = ManifestListing.ofCluster(store, ObjectKeys.ofOwner(key)).keys()
                 .reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_BACKUPS))) {
             try {

@@ -26,6 +26,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,6 +90,14 @@ final class StoreCheck implements StoreWalk.Visitor {
 
     List<ObjectDamage> findings() {
         return findings.values().stream().map(ObjectDamage.Builder::build).toList();
+    }
+
+    /** Whether the object has stayed damaged, as far as the findings have room. */
+    boolean isDamaged(String key) {
+        // The index of a lost segment is no finding of its own.
+        return Stream.of(Optional.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey))
+                .flatMap(Optional::stream)
+                .anyMatch(findings::containsKey);
     }
 
     /** Sums up further findings; the default instance if there are none. */

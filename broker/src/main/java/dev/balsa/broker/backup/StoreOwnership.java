@@ -12,21 +12,33 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStore;
-import java.util.List;
+import dev.balsa.log.io.ObjectStoreException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Keeps a copy of the cluster's data directories, which has the same cluster id, from deleting the original's objects.
- * The active controller regularly commits a claim with the next sequence number, and then writes it to the store. A
- * cluster that finds a claim ahead of its metadata is not the owner. Thread-safe; futures complete on the control
- * thread.
+ * The active controller commits a claim with the next sequence number, and then writes it to the store. A cluster that
+ * finds a claim ahead of its metadata is not the owner. The claims overwrite two objects in turn, so they need neither
+ * listings nor deletions. Thread-safe; futures complete on the control thread.
  */
 record StoreOwnership(BackupDependencies broker) {
-    private static final Pattern CLAIM = Pattern.compile(".*/(\\d{1,18})-[0-9a-f]+");
+    private static final Pattern CLAIM = Pattern.compile("((\\d{1,18}) (-?\\d{1,19})) (-?\\d{1,10})\n");
+    private static final int MAX_CLAIM_BYTES = 64;
 
-    private record Checked(MetadataImage image, List<String> claimKeys) {}
+    private record Stored(long sequence, long token) {}
+
+    /** @param other the highest sequence number of the claims in the store that are not the metadata's; 0 if none */
+    private record Checked(MetadataImage image, boolean isPublished, long other) {
+        boolean isOwner() {
+            return other < image.storeClaim().sequence() || other <= takeover(image);
+        }
+    }
 
     /** Whether a forced recovery has happened since the last claim. The original may still be running then. */
     static boolean isOnProbation(MetadataImage image) {
@@ -42,7 +54,7 @@ record StoreOwnership(BackupDependencies broker) {
 
     /** Fails if another copy owns the objects. Its {@code backup.keep} would count the backups of this one. */
     CompletableFuture<Void> requireOwner() {
-        return check().thenAccept(_ -> {});
+        return check(/* overrules= */ false).thenAccept(_ -> {});
     }
 
     /**
@@ -50,7 +62,7 @@ record StoreOwnership(BackupDependencies broker) {
      * metadata.
      */
     CompletableFuture<MetadataImage> requireMayDelete() {
-        return check().thenCompose(checked -> checked.image().isStoreFrozen()
+        return check(/* overrules= */ false).thenCompose(checked -> checked.image().isStoreFrozen()
                 ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
                 : isOnProbation(checked.image())
                         ? Futures.failed(
@@ -59,68 +71,86 @@ record StoreOwnership(BackupDependencies broker) {
                         : CompletableFuture.completedFuture(checked.image()));
     }
 
-    /** Advances only from a claim that is in the store, so a cluster that cannot write does not overtake another. */
-    CompletableFuture<Void> renew() {
-        return check().thenCompose(checked -> {
+    /**
+     * Makes sure that the store has this cluster's claim. It advances only from a claim that is in the store, so a
+     * cluster that cannot write does not overtake another. Returns whether it has overruled another cluster.
+     *
+     * @param advances whether to make a new claim
+     * @param overrules whether to outbid a newer claim instead of failing
+     */
+    CompletableFuture<Boolean> renew(boolean advances, boolean overrules) {
+        return check(overrules).thenCompose(checked -> {
             MetadataImage image = checked.image();
             StoreClaim claim = image.storeClaim();
             var next = new StoreClaim(
-                    Math.max(claim.sequence(), takeover(image)) + 1,
+                    Math.max(checked.other(), Math.max(claim.sequence(), takeover(image))) + 1,
                     broker.ids().get().getLeastSignificantBits(),
                     image.fenced().size());
-            boolean advances = claim.sequence() <= takeover(image)
+            boolean isNew = claim.sequence() <= takeover(image)
                     || isOnProbation(image)
-                    || checked.claimKeys().contains(key(claim));
-            return (advances
-                            ? broker.submit(new ControllerCommand.ClaimStore(next))
-                            : CompletableFuture.completedFuture(null))
+                    || !checked.isOwner()
+                    || (advances && checked.isPublished());
+            if (!isNew && checked.isPublished()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            return (isNew ? broker.submit(new ControllerCommand.ClaimStore(next)) : CompletableFuture.completedFuture(null))
                     .thenCompose(_ -> broker.readImage())
-                    .thenCompose(after -> publish(after.storeClaim(), checked.claimKeys()));
+                    .thenCompose(after -> publish(after.storeClaim()))
+                    .thenApply(_ -> !checked.isOwner());
         });
     }
 
-    /** Keeps the newest earlier claim, since a concurrent listing could miss both it and the new one. */
-    private CompletableFuture<Void> publish(StoreClaim claim, List<String> earlier) {
-        long newest = earlier.stream().mapToLong(StoreOwnership::sequence).max().orElse(0);
+    private CompletableFuture<StoreClaim> publish(StoreClaim claim) {
+        String text = claim.sequence() + " " + claim.token();
+        byte[] content = (text + " " + checksum(text) + "\n").getBytes(StandardCharsets.US_ASCII);
         return broker.store(ObjectStorage.Pool.CONTROL, store -> {
-                    store.put(key(claim), new byte[0]);
-                    for (String key : earlier) {
-                        if (sequence(key) < newest) {
-                            store.delete(key);
-                        }
-                    }
-                    return claim;
-                })
-                .thenAccept(_ -> {});
+            store.put(broker.objects().keys().claim(claim.sequence()), content);
+            return claim;
+        });
     }
 
-    /** Lists first, so that the metadata has every claim of its own that the listing has. */
-    private CompletableFuture<Checked> check() {
-        return broker.store(
-                        ObjectStorage.Pool.CONTROL,
-                        store -> StoredObjects.list(
-                                store, broker.objects().keys().claims()))
-                .thenApply(
-                        listed -> listed.stream().map(ObjectStore.Listed::key).toList())
-                .thenCompose(keys -> broker.readImage().thenCompose(image -> {
-                    long other = keys.stream()
-                            .filter(key -> !key.equals(key(image.storeClaim())))
-                            .mapToLong(StoreOwnership::sequence)
+    /** Reads the store first, so that the metadata has every claim of its own that the store has. */
+    private CompletableFuture<Checked> check(boolean overrules) {
+        return broker.store(ObjectStorage.Pool.CONTROL, store -> Stream.of(read(store, 0), read(store, 1))
+                        .flatMap(Optional::stream)
+                        .toList())
+                .thenCompose(claims -> broker.readImage().thenCompose(image -> {
+                    var own = new Stored(image.storeClaim().sequence(), image.storeClaim().token());
+                    long other = claims.stream()
+                            .filter(claim -> !claim.equals(own))
+                            .mapToLong(Stored::sequence)
                             .max()
                             .orElse(0);
-                    return other < image.storeClaim().sequence() || other <= takeover(image)
-                            ? CompletableFuture.completedFuture(new Checked(image, keys))
+                    var checked = new Checked(image, claims.contains(own), other);
+                    return checked.isOwner() || overrules
+                            ? CompletableFuture.completedFuture(checked)
                             : Futures.failed(notOwner(other));
                 }));
     }
 
-    private String key(StoreClaim claim) {
-        return broker.objects().keys().claims() + claim.sequence() + "-" + Long.toHexString(claim.token());
+    /** A claim that stays damaged counts as lost, since nothing but a new claim would replace it. Blocks. */
+    private Optional<Stored> read(ObjectStore store, int slot) throws IOException {
+        String key = broker.objects().keys().claim(slot);
+        for (int attempt = 0; attempt < 3; attempt++) {
+            try {
+                Matcher claim = CLAIM.matcher(
+                        new String(StoredObjects.get(store, key, 0, MAX_CLAIM_BYTES), StandardCharsets.US_ASCII));
+                if (claim.matches() && claim.group(4).equals(checksum(claim.group(1)))) {
+                    return Optional.of(new Stored(Long.parseLong(claim.group(2)), Long.parseLong(claim.group(3))));
+                }
+            } catch (ObjectStoreException e) {
+                if (e.kind() == ObjectStoreException.Kind.NOT_FOUND) {
+                    break;
+                } else if (!e.isDamage()) {
+                    throw e;
+                }
+            }
+        }
+        return Optional.empty();
     }
 
-    private static long sequence(String key) {
-        Matcher claim = CLAIM.matcher(key);
-        return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
+    private static String checksum(String text) {
+        return Integer.toString(StoredObjects.checksum(text.getBytes(StandardCharsets.US_ASCII)));
     }
 
     private static Failure notOwner(long sequence) {

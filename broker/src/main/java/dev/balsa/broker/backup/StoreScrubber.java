@@ -8,13 +8,17 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.ObjectDamage;
 import dev.balsa.proto.internal.v1.ScrubCursor;
 import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
 import dev.balsa.proto.v1.ScrubStatus;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -245,7 +249,9 @@ public final class StoreScrubber {
                         () -> term == startTerm,
                         checks::onChecked));
         return check.all()
-                .thenCompose(_ -> change(scrub -> {
+                .thenCompose(_ -> broker.store(ObjectStorage.Pool.SCRUB, StoreScrubber::defaultRetentionMs))
+                .thenCompose(retentionMs -> change(scrub -> {
+                    scrub.setDefaultRetentionMs(retentionMs);
                     boolean ends = isRequested && check.unlisted().isEmpty();
                     long repairAgeMs = broker.clusterClock().now().estimateMs() - scrub.getRepairedAtMs();
                     boolean isAcknowledged =
@@ -270,6 +276,18 @@ public final class StoreScrubber {
                     }
                     return CompletableFuture.completedFuture(null);
                 });
+    }
+
+    /** Lets health notice a default retention that was raised after the last backup. Blocks. */
+    private static long defaultRetentionMs(ObjectStore store) throws IOException {
+        try {
+            return store.defaultRetention().toMillis();
+        } catch (ObjectStoreException e) {
+            if (e.kind() != ObjectStoreException.Kind.MISCONFIGURED) {
+                throw e;
+            }
+            return 0;
+        }
     }
 
     private static void logNewFindings(StoreCheck check, ScrubState before) {

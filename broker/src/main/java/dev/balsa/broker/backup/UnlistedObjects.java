@@ -32,11 +32,17 @@ final class UnlistedObjects {
     private String lastPartition = "";
 
     private Optional<ListedSegments> lastLeader = Optional.empty();
+ private long keysHash;
 
     UnlistedObjects(BackupDependencies broker, MetadataImage image) {
         this.broker = broker;
         this.image = image;
         this.pages = new ListingPages(broker.objects().keys().topics());
+    }
+
+    /** Sums up the keys that {@link #find} has listed, in any order. */
+    long keysHash() {
+        return keysHash;
     }
 
     /** A partition with a replica that does not respond contributes nothing. */
@@ -45,7 +51,8 @@ final class UnlistedObjects {
             return CompletableFuture.completedFuture(found);
         }
         return broker.store(ObjectStorage.Pool.CONTROL, pages::next).thenCompose(page -> {
-            Map<String, List<String>> byPartition = page.stream()
+            keysHash += page.stream().mapToLong(object -> object.key().hashCode()).sum();
+ Map<String, List<String>> byPartition = page.stream()
                     .map(ObjectStore.Listed::key)
                     .collect(Collectors.groupingBy(ObjectKeys::partitionOf, TreeMap::new, Collectors.toList()));
             return broker.thread()

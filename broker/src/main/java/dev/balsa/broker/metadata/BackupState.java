@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param revision grows with every change
  * @param jobs the recent ones, newest first; only the first can be running
  * @param backups this cluster's, newest first
- * @param deleted the ids of recently deleted or abandoned backups, whose manifests a delayed upload can bring back
+ * @param deleted the ids of recently deleted or abandoned backups, newest first
+ * @param deleting those of them whose manifests have yet to be removed
+ * @param abandoned those of them that were never complete, and whose manifests a delayed upload can still create
+ * @param returned the ids of the backups that have come back after their deletion
  * @param scheduledAtMs the cluster time from which the schedule's interval counts, or 0
  * @param storeId names the marker of the cluster's object store; empty until a store is marked
  */
@@ -37,8 +40,7 @@ public record BackupState(
         long revision,
         List<StoredBackupJob> jobs,
         List<BackupManifest> backups,
-        List<String> deleted,
-        long scheduledAtMs,
+        List<String> deleted, List<String> deleting, List<String> abandoned, List<String> returned, long scheduledAtMs,
         String storeId,
         ScrubState scrub) {
     public static final BackupState INITIAL = of(BackupsChanged.getDefaultInstance());
@@ -54,7 +56,7 @@ public record BackupState(
     public BackupState {
         jobs = List.copyOf(jobs);
         backups = List.copyOf(backups);
-        deleted = List.copyOf(deleted);
+        deleted = List.copyOf(deleted); deleting = List.copyOf(deleting); abandoned = List.copyOf(abandoned); returned = List.copyOf(returned);
     }
 
     public Optional<StoredBackupJob> running() {
@@ -119,11 +121,26 @@ public record BackupState(
     /** Adds to one of this cluster's backups what the scrub knows about it. */
     public Backup describe(BackupManifest manifest) {
         return manifest.getBackup().toBuilder()
+                .setScheduled(manifest.getBackup().getScheduled() && !hasReturned(manifest))
                 .setCondition(
                         isDamaged(manifest)
                                 ? BackupCondition.BACKUP_CONDITION_DAMAGED
                                 : BackupCondition.BACKUP_CONDITION_INTACT)
                 .build();
+    }
+
+    /** The backups that count for the schedule. It would delete one that has come back again at once. */
+    public List<BackupManifest> prunable() {
+        return backups.stream().filter(manifest -> !hasReturned(manifest)).toList();
+    }
+
+    private boolean hasReturned(BackupManifest manifest) {
+        return returned.contains(manifest.getBackup().getBackupId());
+    }
+
+    /** Whether a manifest with this id is to be removed from the store. Any other one is that of a backup. */
+    public boolean isUnwanted(String backupId) {
+        return deleting.contains(backupId) || abandoned.contains(backupId);
     }
 
     public boolean isDamaged(BackupManifest manifest) {
@@ -200,16 +217,69 @@ public record BackupState(
         return with(next -> next.clearBackups().addAllBackups(after));
     }
 
+    /**
+     * Adds a backup that was found in the store, unless it is known or unwanted. One that is older than a known one has
+     * been deleted too, since a forced recovery loses only the newest.
+     */
+    public BackupState withFound(BackupManifest manifest) {
+        String backupId = manifest.getBackup().getBackupId();
+        if (backup(backupId).isPresent() || isUnwanted(backupId)) {
+            return this;
+        }
+        boolean hasReturned = deleted.contains(backupId)
+                || (!backups.isEmpty() && manifest.getSequence() < backups.getFirst().getSequence());
+        BackupState after = withoutDeletion(backupId).withBackup(manifest);
+        return hasReturned ? after.with(next -> next.addReturned(backupId)) : after;
+    }
+
+    /** Begins a deletion, which ends with {@link #withRemoved} or {@link #withRefused}. */
     public BackupState withDeleted(String backupId) {
+        return isUnwanted(backupId) ? this : without(backupId).with(next -> next.addDeleting(backupId));
+    }
+
+    /** Ends a backup that was never complete. */
+    public BackupState withAbandoned(String backupId) {
+        return isUnwanted(backupId) ? this : without(backupId).with(next -> next.addAbandoned(backupId));
+    }
+
+    /** Notes that the manifests of a deleted backup are gone. One that appears later has been brought back. */
+    public BackupState withRemoved(String backupId) {
+        return deleting.contains(backupId)
+                ? with(next -> next.clearDeleting()
+                        .addAllDeleting(except(deleting, backupId))
+                        .clearReturned()
+                        .addAllReturned(except(returned, backupId)))
+                : this;
+    }
+
+    /** Undoes a deletion that the store has refused. */
+    public BackupState withRefused(BackupManifest manifest) {
+        String backupId = manifest.getBackup().getBackupId();
+        return deleting.contains(backupId) ? withoutDeletion(backupId).withBackup(manifest) : this;
+    }
+
+    private BackupState without(String backupId) {
         List<BackupManifest> after = backups.stream()
                 .filter(manifest -> !manifest.getBackup().getBackupId().equals(backupId))
                 .toList();
-        return deleted.contains(backupId)
-                ? this
-                : with(next -> next.clearBackups()
-                        .addAllBackups(after)
-                        .clearDeleted()
-                        .addAllDeleted(prepend(backupId, deleted, MAX_DELETED)));
+        List<String> recent = prepend(backupId, except(deleted, backupId), MAX_DELETED);
+        return with(next -> next.clearBackups()
+                .addAllBackups(after)
+                .clearDeleted()
+                .addAllDeleted(recent)
+                .clearAbandoned()
+                .addAllAbandoned(abandoned.stream().filter(recent::contains).toList()));
+    }
+
+    private BackupState withoutDeletion(String backupId) {
+        return with(next -> next.clearDeleted()
+                .addAllDeleted(except(deleted, backupId))
+                .clearDeleting()
+                .addAllDeleting(except(deleting, backupId)));
+    }
+
+    private static List<String> except(List<String> backupIds, String backupId) {
+        return backupIds.stream().filter(id -> !id.equals(backupId)).toList();
     }
 
     public BackupState withScheduledAt(long timeMs) {
@@ -235,7 +305,7 @@ public record BackupState(
                 message.getRevision(),
                 message.getJobsList(),
                 message.getBackupsList(),
-                message.getDeletedList(),
+                message.getDeletedList(), message.getDeletingList(), message.getAbandonedList(), message.getReturnedList(),
                 message.getScheduledAtMs(),
                 message.getStoreId(),
                 message.getScrub());
@@ -246,8 +316,7 @@ public record BackupState(
                 .setRevision(revision)
                 .addAllJobs(jobs)
                 .addAllBackups(backups)
-                .addAllDeleted(deleted)
-                .setScheduledAtMs(scheduledAtMs)
+                .addAllDeleted(deleted).addAllDeleting(deleting).addAllAbandoned(abandoned).addAllReturned(returned).setScheduledAtMs(scheduledAtMs)
                 .setStoreId(storeId)
                 .setScrub(scrub)
                 .build();

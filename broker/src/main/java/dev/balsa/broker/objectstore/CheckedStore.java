@@ -3,7 +3,10 @@ package dev.balsa.broker.objectstore;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.locks.Lock;
 
 /**
  * Guards a task against the wrong store.
@@ -68,6 +71,27 @@ record CheckedStore(ObjectStore store, Check check, Check beforeWrite) implement
         beforeWrite.run();
         store.delete(key);
         check.run();
+    }
+
+    @Override
+    public boolean isVersioned() throws IOException {
+        return store.isVersioned();
+    }
+
+    @Override
+    public Duration defaultRetention() throws IOException {
+        return store.defaultRetention();
+    }
+
+    @Override
+    public Optional<Lock> lock(String key) throws IOException {
+        return store.lock(key);
+    }
+
+    @Override
+    public void setLock(String key, Lock lock) throws IOException {
+        beforeWrite.run();
+        store.setLock(key, lock);
     }
 
     private ObjectStoreException checked(ObjectStoreException error) throws IOException {

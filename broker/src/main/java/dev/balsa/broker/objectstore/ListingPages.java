@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Follows the pages of one listing, which may repeat keys: rclone 1.73.3 starts again at the first key if the one that
@@ -18,6 +19,7 @@ public final class ListingPages {
     private final Map<String, Integer> requests = new HashMap<>();
     private String token = "";
     private boolean hasNext = true;
+ private boolean isDoubtful;
 
     /** @param prefix ends with a slash */
     public ListingPages(String prefix) {
@@ -28,6 +30,14 @@ public final class ListingPages {
         return hasNext;
     }
 
+    /** Why the pages so far may lack objects, with the remedy. */
+    public Optional<String> doubt() {
+        return isDoubtful
+                ? Optional.of("the broker may not list the versions in the bucket, and without them some servers omit"
+                        + " objects; allow s3:ListBucketVersions")
+                : Optional.empty();
+    }
+
     /** Blocks. Fails if the server keeps going in a circle. */
     public List<ObjectStore.Listed> next(ObjectStore store) throws IOException {
         if (requests.merge(token, 1, Integer::sum) > MAX_REPEATS) {
@@ -36,6 +46,7 @@ public final class ListingPages {
         ObjectStore.Page page = store.list(prefix, token);
         token = page.nextToken();
         hasNext = !token.isEmpty();
+ isDoubtful |= page.isDoubtful();
         return page.objects().stream()
                 .filter(object -> object.key().startsWith(prefix))
                 .toList();

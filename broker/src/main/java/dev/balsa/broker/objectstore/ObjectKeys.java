@@ -100,9 +100,19 @@ public record ObjectKeys(String clusterId) {
         return backupData("restore-" + restore.getTopicIdSeed());
     }
 
-    /** The prefix of the empty objects by which a cluster notices copies of itself. */
-    public String claims() {
-        return markers() + "claims/";
+    /** One of the two objects, used in turn, by which a cluster notices copies of itself. */
+    public String claim(long sequence) {
+        return markers() + "claims/" + sequence % 2;
+    }
+
+    /** An object that sorts after the second copies of the manifests. A listing without it has ended early. */
+    public String endOfManifests() {
+        return MANIFEST_COPIES + clusterId + "/markers/end";
+    }
+
+    /** Returns a key in the same folder that no object has. Its deletion tests the right to delete there. */
+    public static String probeBeside(String key) {
+        return key.substring(0, key.lastIndexOf('/') + 1) + "probe";
     }
 
     /** The prefix of the objects by which {@link SharedObjectStorage} recognizes the store. */

@@ -1,11 +1,25 @@
 package dev.balsa.broker.objectstore;
 
+import java.util.Optional;
+
 /**
  * A broker's use of the object store since it started.
  *
- * @param errors requests that failed or timed out; a missing object is not counted
+ * @param errors requests that failed or timed out, except for a missing object or a refused deletion or lock
  * @param failure why the store is not usable or the latest request failed; otherwise empty
+ * @param readsFail whether the failure affects reads, and not only uploads and listings
+ * @param refusedDeletion present until a deletion in the same folder has succeeded
  */
-public record ObjectStoreStats(long requests, long errors, long bytesRead, long bytesWritten, String failure) {
-    public static final ObjectStoreStats NONE = new ObjectStoreStats(0, 0, 0, 0, "");
+public record ObjectStoreStats(
+        long requests,
+        long errors,
+        long bytesRead,
+        long bytesWritten,
+        String failure,
+        boolean readsFail,
+        Optional<Refusal> refusedDeletion) {
+    public static final ObjectStoreStats NONE = new ObjectStoreStats(0, 0, 0, 0, "", false, Optional.empty());
+
+    /** @param probeKey a key without an object, whose deletion shows whether the refusal lasts */
+    public record Refusal(String probeKey, String message) {}
 }

@@ -105,7 +105,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
         for (StorePool pool : pools.values()) {
             if (pool.hasOverdueCall()) {
                 ObjectStoreException cause = ObjectStoreException.timedOut(url, timeout);
-                counters.failed(cause);
+                counters.failed(StoreCounters.Access.READ, "", cause);
                 pool.abandonOverdue(cause);
             }
             if (!pool.isIdle()) {

@@ -8,6 +8,7 @@ import dev.balsa.log.io.ObjectStoreException.Kind;
 import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -105,12 +106,15 @@ public final class SharedObjectStorage implements ObjectStorage {
     @Override
     public ObjectStoreStats stats() {
         ObjectStoreStats stats = storage.stats();
+        String problem = verdict.problem();
         return new ObjectStoreStats(
                 stats.requests(),
                 stats.errors(),
                 stats.bytesRead(),
                 stats.bytesWritten(),
-                stats.failure().isEmpty() ? verdict.problem() : stats.failure());
+                stats.failure().isEmpty() ? problem : stats.failure(),
+                stats.readsFail() || !problem.isEmpty(),
+                stats.refusedDeletion());
     }
 
     @Override
@@ -210,12 +214,16 @@ public final class SharedObjectStorage implements ObjectStorage {
      */
     public void tick() {
         Expected expected = expected();
-        long intervalNanos = isConfirmed(expected) && stats().failure().isEmpty() ? PROBE_NANOS : FAILED_PROBE_NANOS;
+        ObjectStoreStats stats = stats();
+        long intervalNanos = isConfirmed(expected) && stats.failure().isEmpty() ? PROBE_NANOS : FAILED_PROBE_NANOS;
         if (probe.isDone() && (!expected.equals(probed) || nanoTime.getAsLong() - probedNanos >= intervalNanos)) {
             probed = expected;
             probedNanos = nanoTime.getAsLong();
             probe = storage.submit(Pool.CONTROL, store -> {
                 confirm(store, expected);
+                if (stats.refusedDeletion().isPresent() && !isFrozen.getAsBoolean()) {
+                    store.delete(stats.refusedDeletion().get().probeKey());
+                }
                 return true;
             });
         }
@@ -262,12 +270,12 @@ public final class SharedObjectStorage implements ObjectStorage {
         if (isConfirmed(expected)) {
             return;
         }
-        List<String> present = StoredObjects.list(store, keys().markers()).stream()
-                .map(ObjectStore.Listed::key)
-                .toList();
-        List<Integer> absent = expected.nodes().stream()
-                .filter(node -> !present.contains(confirmation(expected, node)))
-                .toList();
+        List<Integer> absent = new ArrayList<>();
+        for (int node : expected.nodes()) {
+            if (store.head(confirmation(expected, node)).isEmpty()) {
+                absent.add(node);
+            }
+        }
         if (2 * absent.size() >= expected.nodes().size()) {
             throw unconfirmed(
                     expected,

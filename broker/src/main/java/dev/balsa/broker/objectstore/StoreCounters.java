@@ -1,25 +1,64 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.log.io.ObjectStoreException;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Collects {@link ObjectStoreStats}. Thread-safe. */
+/** Collects {@link ObjectStoreStats}. A failure counts only against the kind of access that has failed. Thread-safe. */
 final class StoreCounters {
+    /** What a request says about the store. */
+    enum Access {
+        READ,
+        DELETE,
+        /** Versions and locks, which the credentials need not allow. */
+        OPTIONAL,
+        /** Uploads and listings. */
+        OTHER
+    }
+
     final LongAdder requests = new LongAdder();
     final LongAdder bytesRead = new LongAdder();
     final LongAdder bytesWritten = new LongAdder();
     private final LongAdder errors = new LongAdder();
-    private volatile String failure = "";
+    private volatile String readFailure = "";
+    private volatile String otherFailure = "";
+    private volatile Optional<ObjectStoreStats.Refusal> refusedDeletion = Optional.empty();
 
-    void succeeded() {
-        failure = "";
+    void succeeded(Access access, String key) {
+        if (access == Access.READ) {
+            readFailure = "";
+        } else if (access == Access.DELETE) {
+            // A policy can allow deletions in some folders only.
+            refusedDeletion = refusedDeletion.filter(refusal -> !refusal.probeKey().equals(ObjectKeys.probeBeside(key)));
+        }
+        if (access != Access.OPTIONAL) {
+            otherFailure = "";
+        }
     }
 
-    void failed(Exception cause) {
-        errors.increment();
-        failure = String.valueOf(cause.getMessage());
+    void failed(Access access, String key, ObjectStoreException cause) {
+        String message = String.valueOf(cause.getMessage());
+        boolean isRefused = cause.kind() == ObjectStoreException.Kind.MISCONFIGURED;
+        if (isRefused && access == Access.DELETE) {
+            refusedDeletion = Optional.of(new ObjectStoreStats.Refusal(ObjectKeys.probeBeside(key), message));
+        } else if (access == Access.READ) {
+            errors.increment();
+            readFailure = message;
+        } else if (!isRefused || access != Access.OPTIONAL) {
+            errors.increment();
+            otherFailure = message;
+        }
     }
 
     ObjectStoreStats stats() {
-        return new ObjectStoreStats(requests.sum(), errors.sum(), bytesRead.sum(), bytesWritten.sum(), failure);
+        String reads = readFailure;
+        return new ObjectStoreStats(
+                requests.sum(),
+                errors.sum(),
+                bytesRead.sum(),
+                bytesWritten.sum(),
+                reads.isEmpty() ? otherFailure : reads,
+                /* readsFail= */ !reads.isEmpty(),
+                refusedDeletion);
     }
 }

@@ -23,11 +23,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -217,8 +215,12 @@ public final class StoredObjects {
 
     /** Returns all pages of a listing, sorted by key. */
     public static List<ObjectStore.Listed> list(ObjectStore store, String prefix) throws IOException {
+        return list(store, new ListingPages(prefix));
+    }
+
+    static List<ObjectStore.Listed> list(ObjectStore store, ListingPages pages) throws IOException {
         Map<String, ObjectStore.Listed> objects = new TreeMap<>();
-        for (var pages = new ListingPages(prefix); pages.hasNext(); ) {
+        while (pages.hasNext()) {
             pages.next(store).forEach(object -> objects.put(object.key(), object));
         }
         return List.copyOf(objects.values());
@@ -256,20 +258,7 @@ public final class StoredObjects {
         return manifest;
     }
 
-    /**
-     * Returns the key of each manifest that has at least one copy, sorted.
-     *
-     * @param folder a cluster id and a slash, or empty for all clusters
-     */
-    public static List<String> manifestKeys(ObjectStore store, String folder) throws IOException {
-        NavigableSet<String> keys = new TreeSet<>();
-        list(store, ObjectKeys.MANIFESTS + folder).forEach(object -> keys.add(object.key()));
-        list(store, ObjectKeys.MANIFEST_COPIES + folder)
-                .forEach(object -> ObjectKeys.otherCopy(object.key()).ifPresent(keys::add));
-        return keys.stream()
-                .filter(key -> key.matches("[^/]+/[^/]+/[^/]+\\.manifest"))
-                .toList();
-    }
+    
 
     /** Deletes both copies. */
     public static void deleteManifest(ObjectStore store, String key) throws IOException {

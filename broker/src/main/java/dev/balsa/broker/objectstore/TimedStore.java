@@ -1,12 +1,15 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.broker.objectstore.StoreCounters.Access;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -70,8 +73,7 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public void put(String key, long sizeBytes, Content content) throws IOException {
-        call(0, () -> {
-            store.put(key, sizeBytes, () -> new Progress(content.open(), sizeBytes));
+        call(Access.OTHER, key, 0, () -> { store.put(key, sizeBytes, () -> new Progress(content.open(), sizeBytes));
             return key;
         });
         counters.bytesWritten.add(sizeBytes);
@@ -79,19 +81,19 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public byte[] get(String key, long position, int length) throws IOException {
-        byte[] bytes = call(length, () -> store.get(key, position, length));
+        byte[] bytes = call(Access.READ, key, length, () -> store.get(key, position, length));
         counters.bytesRead.add(bytes.length);
         return bytes;
     }
 
     @Override
     public OptionalLong head(String key) throws IOException {
-        return call(0, () -> store.head(key));
+        return call(Access.READ, key, 0, () -> store.head(key));
     }
 
     @Override
     public void copy(String fromKey, String toKey) throws IOException {
-        call(head(fromKey).orElseThrow(() -> ObjectStoreException.notFound(fromKey)), () -> {
+        call(Access.OTHER, toKey, head(fromKey).orElseThrow(() -> ObjectStoreException.notFound(fromKey)), () -> {
             store.copy(fromKey, toKey);
             return toKey;
         });
@@ -99,23 +101,45 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public Page list(String prefix, String token) throws IOException {
-        return call(0, () -> store.list(prefix, token));
+        return call(Access.OTHER, prefix, 0, () -> store.list(prefix, token));
     }
 
     @Override
     public long spareBytes() throws IOException {
-        return call(0, store::spareBytes);
+        return call(Access.OTHER, "", 0, store::spareBytes);
     }
 
     @Override
     public void delete(String key) throws IOException {
-        call(0, () -> {
-            store.delete(key);
+        call(Access.DELETE, key, 0, () -> { store.delete(key);
             return key;
         });
     }
 
-    private <T> T call(long bytes, Call<T> call) throws IOException {
+    @Override
+    public boolean isVersioned() throws IOException {
+        return call(Access.OPTIONAL, "", 0, store::isVersioned);
+    }
+
+    @Override
+    public Duration defaultRetention() throws IOException {
+        return call(Access.OPTIONAL, "", 0, store::defaultRetention);
+    }
+
+    @Override
+    public Optional<Lock> lock(String key) throws IOException {
+        return call(Access.OPTIONAL, key, 0, () -> store.lock(key));
+    }
+
+    @Override
+    public void setLock(String key, Lock lock) throws IOException {
+        call(Access.OPTIONAL, key, 0, () -> {
+            store.setLock(key, lock);
+            return key;
+        });
+    }
+
+    private <T> T call(Access access, String key, long bytes, Call<T> call) throws IOException {
         extendDeadline(bytes);
         counters.requests.increment();
         // An upload may read its content from the other store.
@@ -124,11 +148,11 @@ final class TimedStore implements ObjectStore {
         try {
             T result = call.run();
             requireWanted();
-            counters.succeeded();
+            counters.succeeded(access, key);
             return result;
         } catch (ObjectStoreException e) {
             if (e.kind() != ObjectStoreException.Kind.NOT_FOUND && !isAbandoned()) {
-                counters.failed(e);
+                counters.failed(access, key, e);
             }
             throw e;
         } finally {

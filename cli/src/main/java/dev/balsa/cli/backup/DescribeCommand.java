@@ -6,6 +6,7 @@ import dev.balsa.cli.Units;
 import dev.balsa.client.admin.BackupContents;
 import dev.balsa.client.admin.BackupDescription;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -14,7 +15,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        description = "Shows the topics, offsets and options in a backup, and what it is known to have lost.",
+        description = "Shows the topics, offsets and options in a backup, until when it is locked, and what it is known to have lost.",
         footer = {"", "Example:", "  balsa backup describe 20250131-040000-3fa9c1d2"})
 final class DescribeCommand extends AdminCommand {
     @Mixin
@@ -25,15 +26,27 @@ final class DescribeCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        BackupContents contents = admin().backups().describe(backupId, source.url());
+        BackupContents contents = admin().backups().describe(backupId, source.url(admin().backups()));
         BackupDescription backup = contents.backup();
         List<String> lines = new ArrayList<>(List.of(
                 "backup " + backup.backupId() + ": " + BackupView.contents(backup),
                 "taken: " + BackupView.time(backup.cutTimeMs()) + ", by cluster " + backup.clusterId(),
-                "condition: " + BackupView.condition(backup)));
+                "condition: " + BackupView.condition(backup),
+                "protected: " + protection(contents.protection())));
         lines.addAll(BackupView.lost(contents.lost(), contents.lost().size()));
         contents.topics().forEach(topic -> lines.addAll(lines(topic)));
         terminal.result(contents, lines);
+    }
+
+    private static String protection(BackupContents.Protection protection) {
+        if (protection.unknown()) {
+            return "unknown, because the brokers may not read locks (s3:GetObjectRetention)";
+        }
+        Instant until = BackupView.time(protection.untilMs());
+        String locks = protection.untilMs() == 0
+                ? "no"
+                : until.isAfter(Instant.now()) ? "until " + until + ", by Object Lock" : "no longer, since " + until;
+        return locks + (protection.incomplete() ? "; the store refused to extend the locks of older objects" : "");
     }
 
     private static List<String> lines(BackupContents.Topic topic) {

@@ -13,14 +13,14 @@ import picocli.CommandLine.Mixin;
         name = "list",
         description =
                 "Lists the backups in the object store, newest first: those of this cluster, and then those of others.",
-        footer = {"", "Examples:", "  balsa backup list", "  balsa backup list --from s3://backups/production"})
+        footer = {"", "Examples:", "  balsa backup list", "  balsa backup list --from s3://backups/production", "  balsa backup list --from s3://backups/production --as-of 2026-03-01T04:00:00Z"})
 final class ListCommand extends AdminCommand {
     @Mixin
     private Source source = new Source();
 
     @Override
     protected void run() throws IOException {
-        BackupListing listing = admin().backups().list(source.url());
+        BackupListing listing = admin().backups().list(source.url(admin().backups()));
         listing.problems().forEach(problem -> terminal.progress("warning: " + BackupView.problem(problem)));
         Table table = new Table(
                 "BACKUP", "TIME", "CONDITION", "TRIGGER", "TOPICS", "PARTITIONS", "SIZE", "UPLOADED", "CLUSTER");

@@ -32,7 +32,7 @@ final class VerifyCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        BackupVerification result = admin().backups().verify(backupId, source.url(), this::report);
+        BackupVerification result = admin().backups().verify(backupId, source.url(admin().backups()), this::report);
         List<String> losses = new ArrayList<>();
         for (ObjectProblem problem : result.problems()) {
             if (problem.recoverable()) {

@@ -16,7 +16,11 @@ final class BackupMessages {
         return new BackupContents(
                 description(message.getBackup()),
                 message.getTopicsList().stream().map(BackupMessages::topic).toList(),
-                lost(message.getLostList()));
+                lost(message.getLostList()),
+                new BackupContents.Protection(
+                        message.getProtection().getUntilMs(),
+                        message.getProtection().getUnknown(),
+                        message.getProtection().getIncomplete()));
     }
 
     private static BackupContents.Topic topic(DescribeBackupResponse.Topic message) {

@@ -4,7 +4,9 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
@@ -30,9 +32,24 @@ public interface ObjectStore extends AutoCloseable {
     /**
      * A part of a listing, in any order.
      *
+     * @param objects can be empty although more pages follow
      * @param nextToken empty on the last page
+     * @param isDoubtful whether the bucket may be versioned and its versions must not be listed. Delete markers then
+     *     hide objects on some servers.
      */
-    record Page(List<Listed> objects, String nextToken) {}
+    record Page(List<Listed> objects, String nextToken, boolean isDoubtful) {
+        public Page(List<Listed> objects, String nextToken) {
+            this(objects, nextToken, false);
+        }
+    }
+
+    /**
+     * The retention of S3 Object Lock, during which a version of an object cannot be removed.
+     *
+     * @param until by the server's clock
+     * @param isCompliance false for governance mode, which privileged users can bypass
+     */
+    record Lock(Instant until, boolean isCompliance) {}
 
     /** Creates or replaces an object. An exception of {@code content} is rethrown unchanged. */
     void put(String key, long sizeBytes, Content content) throws IOException;
@@ -64,6 +81,26 @@ public interface ObjectStore extends AutoCloseable {
     /** How much can be added without harm to others that use the same space; {@link Long#MAX_VALUE} if unknown. */
     default long spareBytes() throws IOException {
         return Long.MAX_VALUE;
+    }
+
+    /** Whether the store keeps the earlier versions of overwritten and deleted objects. */
+    default boolean isVersioned() throws IOException {
+        return false;
+    }
+
+    /** For how long the store locks new objects; zero if it does not. */
+    default Duration defaultRetention() throws IOException {
+        return Duration.ZERO;
+    }
+
+    /** Returns the lock of an object, which may have expired. For a missing object it may fail with NOT_FOUND. */
+    default Optional<Lock> lock(String key) throws IOException {
+        return Optional.empty();
+    }
+
+    /** Locks an object, or extends its lock in the same mode. Fails with MISCONFIGURED if the store refuses that. */
+    default void setLock(String key, Lock lock) throws IOException {
+        throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the object store cannot lock objects");
     }
 
     @Override

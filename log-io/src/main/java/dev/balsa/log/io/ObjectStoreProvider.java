@@ -6,6 +6,7 @@ import java.time.Duration;
 /** Opens the stores of one URL scheme. Found with {@link java.util.ServiceLoader}. */
 public interface ObjectStoreProvider {
     /**
+     * @param url the query {@code as-of=TIME}, in ISO 8601, selects the objects as they were then, for reading only
      * @param endpoint the server's URL, or empty for the provider's default
      * @param region empty for the provider's default
      * @param isPathStyle whether the bucket is named in the path of a request instead of its host

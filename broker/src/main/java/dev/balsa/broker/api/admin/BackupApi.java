@@ -157,7 +157,7 @@ public final class BackupApi {
     private static void checkSourceUrl(String url) throws FailureException {
         Failures.checkRange("the length of source_url", url.length(), 0, MAX_URL_CHARS);
         try {
-            var _ = StoreUrls.store(url);
+            var _ = StoreUrls.source(url);
         } catch (IllegalArgumentException e) {
             throw Failures.invalid("the store to read from is invalid: " + e.getMessage()
                             + "; use file:/PATH or s3://BUCKET/PREFIX")

@@ -6,7 +6,9 @@ import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.BackupProtection;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -15,9 +17,35 @@ public record BackupHealth(BackupState state) {
     /** Keeps a short interval from being missed by every failover. */
     private static final long GRACE_MS = Duration.ofMinutes(5).toMillis();
 
+    /** Allows for the difference between the clocks of the cluster and of the store. */
+    private static final long LOCK_TOLERANCE_MS = Duration.ofHours(1).toMillis();
+
     /** Describes a failed restore of the cluster or a failed backup, with the remedy. */
     public Optional<String> failure() {
         return failedRestore().or(this::failedBackup);
+    }
+
+    /** Describes how the locks of the newest backup fall short of the bucket's default retention, with the remedy. */
+    Optional<String> unprotected() {
+        return state.backups().stream().findFirst().flatMap(manifest -> {
+            BackupProtection protection = manifest.getProtection();
+            String backup = "backup " + manifest.getBackup().getBackupId();
+            long retentionMs = state.scrub().getDefaultRetentionMs();
+            String locked = protection.getUntilMs() == 0
+                    ? " has objects without a lock"
+                    : " is locked only until " + Instant.ofEpochSecond(protection.getUntilMs() / 1_000);
+            if (protection.getUnknown()) {
+                return Optional.of("the bucket is versioned, but the brokers may not read the locks of " + backup
+                        + "; allow s3:GetObjectRetention, and run `balsa backup create`");
+            } else if (protection.getIncomplete()) {
+                return Optional.of(backup + locked + ", because the store has refused to extend the locks of older"
+                        + " objects; allow s3:PutObjectRetention, and run `balsa backup create`");
+            }
+            return retentionMs > 0 && protection.getUntilMs() < manifest.getBackup().getCutTimeMs() + retentionMs - LOCK_TOLERANCE_MS
+                    ? Optional.of(backup + locked + ", although the bucket's default retention is "
+                            + Duration.ofMillis(retentionMs).toDays() + " days; run `balsa backup create`")
+                    : Optional.empty();
+        });
     }
 
     /** Returns the number of backups that cannot be restored in full. */

@@ -60,6 +60,7 @@ public record BrokerReport(
      * The broker's view of the object store.
      *
      * @param failure why it cannot use the store; empty if it can, or if the cluster does not need the store
+     * @param readsWork whether the failure concerns only uploads and listings
      * @param corruptReplicas the replicas whose reads have met a missing or corrupt object
      * @param corruptObject the message of the first of them; empty if there is none
      * @param collectorFailure why the active controller cannot delete unneeded objects; otherwise empty
@@ -67,14 +68,13 @@ public record BrokerReport(
      * @param options those of the store and of backups that it has from its configuration file
      */
     public record Store(
-            String failure,
-            int corruptReplicas,
+            String failure, boolean readsWork, int corruptReplicas,
             String corruptObject,
             boolean isBackupOverdue,
             String collectorFailure,
             String scrubFailure,
             Map<String, String> options) {
-        public static final Store NORMAL = new Store("", 0, "", false, "", "", Map.of());
+        public static final Store NORMAL = new Store("", false, 0, "", false, "", "", Map.of());
     }
 
     /**

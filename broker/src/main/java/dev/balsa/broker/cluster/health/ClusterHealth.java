@@ -90,7 +90,8 @@ public record ClusterHealth(
         OBJECTS_REPAIRED,
         SCRUB_FAILED,
         STORE_OPTIONS_DIFFER,
-        STORE_FROZEN
+        STORE_FROZEN,
+        BACKUP_UNPROTECTED
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStoreStats;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
@@ -42,26 +43,34 @@ public record ObjectStoreMonitor(
                 .map(PartitionReplica::corruptObject)
                 .filter(message -> !message.isEmpty())
                 .toList();
+        ObjectStoreStats stats = objects.stats();
+        Optional<String> readFailure = readFailure(stats);
+        String notDeleted = collectorFailure.get();
         return new BrokerReport.Store(
-                isNeeded ? failure() : "",
+                isNeeded ? readFailure.orElse(stats.failure()) : "",
+                /* readsWork= */ readFailure.isEmpty(),
                 corrupt.size(),
                 corrupt.isEmpty() ? "" : corrupt.getFirst(),
                 backups().isOverdue(intervalMs, clock.now().estimateMs()),
-                collectorFailure.get(),
+                notDeleted.isEmpty()
+                        ? stats.refusedDeletion()
+                                .map(refusal -> "the object store refuses deletions: " + refusal.message())
+                                .orElse("")
+                        : notDeleted,
                 scrubFailure.get(),
                 options(image));
     }
 
     /** A probe that succeeds does not outweigh a consumer that is stuck. */
-    private String failure() {
+    private Optional<String> readFailure(ObjectStoreStats stats) {
         if (objects.url().isEmpty()) {
-            return "it has none; set object.store.url and restart it";
+            return Optional.of("it has none; set object.store.url and restart it");
         }
-        List<String> reads = replicas.all().stream()
+        return replicas.all().stream()
                 .map(PartitionReplica::failingRemoteRead)
                 .filter(message -> !message.isEmpty())
-                .toList();
-        return reads.isEmpty() ? objects.stats().failure() : reads.getFirst();
+                .findFirst()
+                .or(() -> stats.readsFail() ? Optional.of(stats.failure()) : Optional.empty());
     }
 
     /** Omits those that a value in the metadata log overrides. */

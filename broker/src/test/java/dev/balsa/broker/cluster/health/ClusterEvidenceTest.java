@@ -177,7 +177,7 @@ class ClusterEvidenceTest {
 
     @Test
     void unavailableStoreIsAProblemOnlyIfItHasTheOnlyCopy() {
-        reportStore(1, new BrokerReport.Store("timed out", 0, "", false, "", "", Map.of()));
+        reportStore(1, new BrokerReport.Store("timed out", false, 0, "", false, "", "", Map.of()));
         reportTiering(0, 1_000);
         assertProblems();
         assertWarnings(ClusterHealth.Kind.OBJECT_STORE_UNAVAILABLE);
@@ -188,13 +188,13 @@ class ClusterEvidenceTest {
 
     @Test
     void corruptObject() {
-        reportStore(2, new BrokerReport.Store("", 1, "k is missing", false, "", "", Map.of()));
+        reportStore(2, new BrokerReport.Store("", false, 1, "k is missing", false, "", "", Map.of()));
         assertProblems("broker 2 cannot read all tiered records");
     }
 
     @Test
     void activeControllerDecidesWhetherABackupIsOverdue() {
-        var overdue = new BrokerReport.Store("", 0, "", true, "", "", Map.of());
+        var overdue = new BrokerReport.Store("", false, 0, "", true, "", "", Map.of());
         reportStore(2, overdue);
         assertWarnings();
         reportStore(1, overdue);

@@ -1,0 +1,139 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.log.io.ObjectStore;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when the active controller renews its {@linkplain StoreOwnership claim}. A store without versions gets a new
+ * claim in every interval. In a versioned one each write stays, so an idle cluster only polls. A copy of it can then make
+ * the newest claim. Therefore a controller collects no garbage for three polls after its first claim, and one that is
+ * past that time outbids the newcomer. Control thread only.
+ */
+final class ClaimKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(ClaimKeeper.class);
+    private static final long MIN_INTERVAL_MS = 10_000;
+    private static final long MIN_POLL_MS = 2_000;
+    private static final long MAX_POLL_MS = 60_000;
+
+    private enum Standing {
+        /** Has yet to make its first claim. */
+        NEW,
+        /** Gives another copy the time to outbid it. */
+        WAITING,
+        ESTABLISHED
+    }
+
+    private final BackupDependencies broker;
+    private CompletableFuture<Void> update = CompletableFuture.completedFuture(null);
+    private Standing standing = Standing.NEW;
+    private boolean isVersioned = true;
+    private boolean hasActivity;
+    private long dueNanos;
+    private long checkedNanos;
+    private long confirmedNanos;
+    private long waitingSinceNanos;
+
+    ClaimKeeper(BackupDependencies broker) {
+        this.broker = broker;
+    }
+
+    /** Call it for a new term, takeover or forced recovery, while no update runs. */
+    void restart(MetadataImage image) {
+        // During a probation, an original that is still running renews its claim first.
+        dueNanos = broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * intervalNanos() : 0);
+        // Before the first claim, the cluster has no objects that a copy could share.
+        standing = image.storeClaim().sequence() == 0 ? Standing.ESTABLISHED : Standing.NEW;
+        confirmedNanos = broker.clock().nanos() - TimeUnit.MILLISECONDS.toNanos(2 * MAX_POLL_MS);
+        hasActivity = true;
+    }
+
+    /** Notes a change of the cluster's objects, which an earlier state of the cluster must be able to notice. */
+    void onActivity() {
+        hasActivity = true;
+    }
+
+    boolean isUpdating() {
+        return !update.isDone();
+    }
+
+    boolean mayCollect() {
+        return !isVersioned || standing == Standing.ESTABLISHED;
+    }
+
+    /** Returns the time after which the collector should run a pass for the claim's sake, if that is shorter. */
+    long limitDelayNanos(long delayNanos) {
+        long untilDueNanos = dueNanos - broker.clock().nanos();
+        long limitedNanos = untilDueNanos > 0 ? Math.min(delayNanos, untilDueNanos) : delayNanos;
+        return mayCollect() ? limitedNanos : Math.min(limitedNanos, TimeUnit.MILLISECONDS.toNanos(pollMs()));
+    }
+
+    /**
+     * Keeps the claim current between the starts of passes.
+     *
+     * @param isCollecting a pass can outlast the probation of a copy, which would take silence for this cluster's end
+     */
+    void poll(MetadataImage image, boolean isCollecting) {
+        boolean isDue = isVersioned
+                ? broker.millisSince(checkedNanos) >= pollMs()
+                : isCollecting && broker.millisSince(checkedNanos) >= MIN_INTERVAL_MS;
+        if (isDue && !StoreOwnership.isOnProbation(image)) {
+            var _ = update(image);
+        }
+    }
+
+    /** Renews the claim if that is due. */
+    CompletableFuture<Void> update(MetadataImage image) {
+        if (update.isDone()) {
+            checkedNanos = broker.clock().nanos();
+            boolean isDue = checkedNanos - dueNanos >= 0;
+            update = !isDue && (!isVersioned || StoreOwnership.isOnProbation(image))
+                    ? CompletableFuture.completedFuture(null)
+                    : broker.store(ObjectStorage.Pool.CONTROL, ObjectStore::isVersioned).thenCompose(versioned -> {
+                        isVersioned = versioned;
+                        return renew(isDue && (hasActivity || !versioned));
+                    });
+        }
+        return update;
+    }
+
+    private CompletableFuture<Void> renew(boolean advances) {
+        long startNanos = broker.clock().nanos();
+        boolean overrules =
+                isVersioned && standing == Standing.ESTABLISHED && broker.millisSince(confirmedNanos) < 2 * pollMs();
+        boolean hadActivity = hasActivity;
+        hasActivity &= !advances;
+        return new StoreOwnership(broker)
+                .renew(advances, overrules)
+                .whenComplete((_, thrown) -> hasActivity |= thrown != null && hadActivity)
+                .thenAccept(hasOverruled -> {
+                    confirmedNanos = startNanos;
+                    dueNanos = advances ? broker.clock().nanos() + intervalNanos() : dueNanos;
+                    if (hasOverruled) {
+                        LOG.warn("Outbid the claim that a copy of this cluster has made to the object store; give that"
+                                + " copy a store of its own");
+                    }
+                    // Waiting again keeps two clusters from outbidding each other forever.
+                    if (hasOverruled || standing == Standing.NEW) {
+                        standing = Standing.WAITING;
+                        waitingSinceNanos = broker.clock().nanos();
+                    } else if (startNanos - waitingSinceNanos >= TimeUnit.MILLISECONDS.toNanos(3 * pollMs())) {
+                        standing = Standing.ESTABLISHED;
+                    }
+                });
+    }
+
+    private long pollMs() {
+        return Math.clamp(broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS), MIN_POLL_MS, MAX_POLL_MS);
+    }
+
+    private long intervalNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(
+                Math.max(MIN_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS)));
+    }
+}
