@@ -48,7 +48,8 @@ public final class MemoryObjectStore implements ObjectStore {
 
     private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
     private final Queue<Runnable> lateEffects = new ConcurrentLinkedQueue<>();
-    private volatile Faults faults = _ -> Outcome.SUCCEED;
+    private volatile boolean isVersioned;
+ private volatile Faults faults = _ -> Outcome.SUCCEED;
 
     /** Replaces the faults, as {@link #setDown} and {@link #block} do too. */
     public void setFaults(Faults next) {
@@ -70,6 +71,16 @@ public final class MemoryObjectStore implements ObjectStore {
         for (Runnable effect = lateEffects.poll(); effect != null; effect = lateEffects.poll()) {
             effect.run();
         }
+    }
+
+    /** Sets what {@link #isVersioned} returns. No versions are kept. */
+    public void setVersioned(boolean versioned) {
+        isVersioned = versioned;
+    }
+
+    @Override
+    public boolean isVersioned() {
+        return isVersioned;
     }
 
     /** Flips a bit of an object. */

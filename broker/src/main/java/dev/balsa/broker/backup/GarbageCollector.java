@@ -7,7 +7,9 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.CommittedLogStart;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
@@ -144,13 +146,22 @@ public final class GarbageCollector {
     /** Continues if the claim cannot be written, since a full store depends on deletions. */
     private CompletableFuture<Void> runPass(MetadataImage start) {
         CompletableFuture<Void> claimed = claims.update(start);
-        return claimed.exceptionally(_ -> null)
+        return claimed.thenCompose(_ -> markEndOfManifests())
+                .exceptionally(_ -> null)
                 .thenCompose(_ -> broker.thread()
                         .inBatches(start.backups().deleting(), 1, new BackupRemoval(broker)::remove))
                 .thenCompose(_ -> new StoreOwnership(broker).requireMayDelete())
                 .thenCompose(image -> claims.mayCollect()
                         ? CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)
                         : claimed);
+    }
+
+    /** A sweep needs this object, and may first be due when the store is full. */
+    private CompletableFuture<Boolean> markEndOfManifests() {
+        return broker.store(ObjectStorage.Pool.CONTROL, store -> {
+            ManifestListing.markEnd(store, broker.objects().keys());
+            return true;
+        });
     }
 
     private static boolean hasBackups(MetadataImage image) {

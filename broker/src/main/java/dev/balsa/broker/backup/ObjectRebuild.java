@@ -2,6 +2,8 @@ package dev.balsa.broker.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.objectstore.ListingPages;
+import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.ObjectStore;
@@ -71,7 +73,7 @@ public record ObjectRebuild(ObjectStore store) {
         String name = chunk.getKey()
                 .substring(chunk.getKey().indexOf('/', keys.backupData().length()) + 1);
         List<String> manifests =
-                StoredObjects.manifestKeys(store, keys.clusterId() + "/").reversed();
+                ManifestListing.ofCluster(store, keys).keys().reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_OTHER_BACKUPS))) {
             StoredObject other = chunk.toBuilder()
                     .setKey(keys.backupData(ObjectKeys.backupId(manifest)) + name)
@@ -90,7 +92,7 @@ public record ObjectRebuild(ObjectStore store) {
         BackupChunk chunk = needed.chunk();
         NavigableMap<Long, byte[]> frames = new TreeMap<>();
         String folder = ObjectKeys.ofOwner(needed.key()).topics() + ObjectKeys.partitionOf(needed.key()) + "/";
-        for (NeededObject segment : segments(folder, needed.topic()).reversed()) {
+        for (NeededObject segment : segments(new ListingPages(folder), needed.topic()).reversed()) {
             boolean precedes = segment.endOffset() < needed.startOffset();
             if (frames.size() == chunk.getEnd() - chunk.getStart() || (precedes && frames.isEmpty())) {
                 break;
@@ -113,7 +115,7 @@ public record ObjectRebuild(ObjectStore store) {
     }
 
     /** Lists the tiered segments in the folder of one partition, by their offsets. */
-    public List<NeededObject> segments(String folder, String topic) throws IOException {
+    public List<NeededObject> segments(ListingPages folder, String topic) throws IOException {
         List<NeededObject> segments = new ArrayList<>();
         for (ObjectStore.Listed listed : StoredObjects.list(store, folder)) {
             ObjectKeys.SegmentKey.parse(listed.key())

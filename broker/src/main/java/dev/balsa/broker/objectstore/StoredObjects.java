@@ -218,7 +218,8 @@ public final class StoredObjects {
         return list(store, new ListingPages(prefix));
     }
 
-    static List<ObjectStore.Listed> list(ObjectStore store, ListingPages pages) throws IOException {
+    /** Returns the remaining pages of a listing, sorted by key. */
+ public static List<ObjectStore.Listed> list(ObjectStore store, ListingPages pages) throws IOException {
         Map<String, ObjectStore.Listed> objects = new TreeMap<>();
         while (pages.hasNext()) {
             pages.next(store).forEach(object -> objects.put(object.key(), object));

@@ -157,13 +157,14 @@ class BackupRunnerTest {
     }
 
     @Test
-    void aLateManifestOfAFailedBackupIsHiddenAndRemoved() {
+    void aLateManifestOfAFailedBackupIsHidden() {
         failManifest(Outcome.LATE_EFFECT);
         assertEnds(BackupJobState.BACKUP_JOB_STATE_FAILED, 310);
         cluster.store.applyLateEffects();
         var listing = new BackupCatalog(cluster.broker).listAll();
-        assertEnds(BackupJobState.BACKUP_JOB_STATE_FAILED, 610);
+        cluster.runSeconds(610);
         assertEquals(List.of(), listing.resultNow().getBackupsList());
+        assertEquals(List.of(), cluster.image.backups().backups());
     }
 
     @Test

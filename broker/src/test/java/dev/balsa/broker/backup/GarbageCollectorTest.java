@@ -120,6 +120,7 @@ class GarbageCollectorTest {
                 case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(new MetadataRecord.StoreClaimed(claim));
                 case ControllerCommand.RemoveTombstones(List<UUID> ids) ->
                     ids.forEach(id -> commit(new MetadataRecord.TieredTopicChanged(id, true)));
+                case ControllerCommand.ChangeBackups backups -> change(assertDoesNotThrow(() -> backups.change().apply(image)));
                 default -> throw new AssertionError(command);
             }
             return CompletableFuture.completedFuture(
@@ -200,10 +201,12 @@ class GarbageCollectorTest {
                         .toList(),
                 stored(keys.backupData()));
 
-        put(keys.manifest("a"));
+        cluster.change(cluster.image.backups().withAbandoned("z"));
+        cluster.runAfter(0);
+        put(keys.manifest("z"));
         List<String> reads = new ArrayList<>();
         store.setFaults(call -> {
-            if (call.operation() == MemoryObjectStore.Operation.GET) {
+            if (call.operation() == MemoryObjectStore.Operation.GET && !call.key().contains("/claims/")) {
                 reads.add(call.key());
             }
             return MemoryObjectStore.Outcome.SUCCEED;
@@ -263,7 +266,9 @@ class GarbageCollectorTest {
         for (int id = 100; id < 200; id++) {
             start(job("b" + id));
             complete("b" + id, data("b100/shared"));
-            delete("b" + (id - keep));
+            String expired = "b" + (id - keep);
+            StoredObjects.deleteManifest(store, keys.manifest(expired));
+            cluster.change(cluster.image.backups().withDeleted(expired).withRemoved(expired));
             for (int step = 0; id >= 100 + keep && step < 7; step++) {
                 cluster.collector.tick();
                 objects.step();
@@ -325,13 +330,14 @@ class GarbageCollectorTest {
 
     @Test
     void deletesFromAFullStore() {
+ cluster.runAfter(0);
         store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT
                 ? MemoryObjectStore.Outcome.FAIL
                 : MemoryObjectStore.Outcome.SUCCEED);
         cluster.logStarts = List.of(30, 30, 30);
-        cluster.runAfter(0);
+        cluster.runAfter(INTERVAL_MS);
         assertSegments();
-        assertEquals(1, cluster.image.storeClaim().sequence());
+        assertEquals(2, cluster.image.storeClaim().sequence());
     }
 
     @Test
@@ -355,6 +361,66 @@ class GarbageCollectorTest {
     void aRecoveredClusterResumesIfTheOriginalIsGone() {
         recoveredCopy().runAfter(2 * INTERVAL_MS);
         assertSegments();
+    }
+
+    @Test
+    void anIdleClusterOutbidsACopyInAVersionedStore() {
+        store.setVersioned(true);
+        cluster.runAfter(0);
+        var copy = new Cluster(cluster.image);
+        copy.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        runTogether(30, cluster);
+        assertEquals(2, cluster.image.storeClaim().sequence(), "one claim at the start, and one for the segments");
+        copy.commit(new MetadataRecord.StoreClaimed(cluster.image.storeClaim()));
+
+        runTogether(30, copy, cluster);
+
+        assertSegments(0, 10, 20);
+        assertTrue(copy.collector.failure().contains("object.store.takeover"), copy.collector::failure);
+        assertEquals("", cluster.collector.failure());
+        cluster.logStarts = List.of(10, 10, 10);
+        cluster.runAfter(INTERVAL_MS);
+        assertSegments(10, 20);
+    }
+
+    @Test
+    void aNewControllerCollectsInAVersionedStoreAfterThreePolls() {
+        store.setVersioned(true);
+        cluster.runAfter(0);
+        var successor = new Cluster(cluster.image);
+        successor.logStarts = List.of(30, 30, 30);
+
+        runTogether(3, successor);
+        assertSegments(0, 10, 20);
+        runTogether(2, successor);
+
+        assertSegments();
+    }
+
+    @Test
+    void anEarlierStateNoticesLaterUploadsInAVersionedStore() throws IOException {
+        store.setVersioned(true);
+        for (int pass = 0; pass < 3; pass++) {
+            cluster.runAfter(INTERVAL_MS);
+        }
+        var earlier = new Cluster(cluster.image);
+        put(segment(TOPIC, 30));
+        cluster.runAfter(INTERVAL_MS);
+        cluster.runAfter(INTERVAL_MS);
+
+        earlier.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        for (int pass = 0; pass < 5; pass++) {
+            earlier.runAfter(INTERVAL_MS);
+        }
+
+        assertSegments(0, 10, 20, 30);
+    }
+
+    private void runTogether(int minutes, Cluster... clusters) {
+        for (long ms = 0; ms < minutes * 60_000L; ms += SimulatedObjects.LATENCY_MS) {
+            Stream.of(clusters).forEach(each -> each.collector.tick());
+            objects.step();
+        }
     }
 
     private Cluster recoveredCopy() {

@@ -21,10 +21,12 @@ public final class StorePlan {
     }
 
     private static Fault anyFault(Randomness random) {
-        return switch (random.between(0, 3)) {
+        return switch (random.between(0, 5)) {
             case 0 -> Fault.of(FaultKind.STORE_OUTAGE);
             case 1 -> Fault.of(FaultKind.STORE_DELAY, random.pick(List.of(200, 1_000, 4_000)));
             case 2 -> Fault.of(FaultKind.STORE_ERRORS, random.between(3, 30));
+            case 3 -> Fault.of(FaultKind.STORE_SHORT_LISTINGS, random.pick(List.of(50, 100)));
+            case 4 -> Fault.of(FaultKind.STORE_DENIED_DELETES, random.pick(List.of(40, 100)));
             default -> Fault.of(FaultKind.STORE_DAMAGE, random.between(3, 30));
         };
     }

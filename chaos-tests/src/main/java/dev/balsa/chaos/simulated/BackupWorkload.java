@@ -46,7 +46,8 @@ final class BackupWorkload implements Workload {
         this.queues = queues;
         this.clients = new Clients(cluster.context());
         this.pruning = new PruningOracle(cluster.machines().getFirst().store().bucket(), load::isDeleted);
-        cluster.machines().forEach(machine -> machine.watchImages(this::onImage));
+        load.setReturned(cluster.machines().getFirst().store().bucket()::hasReturned);
+ cluster.machines().forEach(machine -> machine.watchImages(this::onImage));
     }
 
     private void onImage(MetadataImage image) {

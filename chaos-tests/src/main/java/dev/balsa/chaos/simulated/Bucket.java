@@ -13,6 +13,7 @@ import dev.balsa.proto.v1.BackupCondition;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,7 +24,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +67,14 @@ final class Bucket {
     /** The ids of the backups whose manifests the brokers may have missed when they deleted them. */
     private final Set<String> hiddenBackups = new HashSet<>();
 
+    /** The ids of the backups whose manifests a late write has brought back. */
+    private final Set<String> returnedBackups = new TreeSet<>();
+
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
+    private BiPredicate<String, String> refusedCalls = (_, _) -> false;
+    private Predicate<String> isOmitted = _ -> false;
+ private @Nullable ObjectLocks locks;
+    private long writes;
     private long spareBytes = Long.MAX_VALUE;
     private boolean expectsCorruption;
 
@@ -116,6 +127,36 @@ final class Bucket {
         return failingCalls.test(operation, key);
     }
 
+    /** Selects, by operation and key, the calls that the bucket's policy denies. */
+    void refuse(BiPredicate<String, String> calls) {
+        refusedCalls = calls;
+    }
+
+    /** Selects the keys that listings lack. */
+    void omit(Predicate<String> keys) {
+        isOmitted = keys;
+    }
+
+    boolean refuses(String operation, String key) {
+        return refusedCalls.test(operation, key);
+    }
+
+    /** Turns on versioning, and returns the locks, which have no default retention yet. */
+    ObjectLocks enableVersioning(Instant start, LongSupplier nowMs) {
+        locks = locks == null ? new ObjectLocks(start, nowMs) : locks;
+        return locks;
+    }
+
+    /** Empty unless the bucket is versioned. */
+    Optional<ObjectLocks> locks() {
+        return Optional.ofNullable(locks);
+    }
+
+    /** Counts uploads and deletions, each of which adds a version to a versioned bucket. */
+    long writes() {
+        return writes;
+    }
+
     /** Stops verifying new manifests, which may inherit an object whose original a test has damaged. */
     void expectCorruption() {
         expectsCorruption = true;
@@ -150,6 +191,7 @@ final class Bucket {
     }
 
     void putBack() {
+ locks().ifPresent(all -> damaged.keySet().forEach(all::onUpload));
         damaged.clear();
     }
 
@@ -213,12 +255,12 @@ final class Bucket {
 
     ObjectStore.Page list(String prefix, String token) throws IOException {
         ObjectStore.Page page = objects.list(prefix, token);
-        if (damaged.isEmpty()) {
-            return page;
-        }
+        
         List<ObjectStore.Listed> shown = new ArrayList<>();
         for (ObjectStore.Listed object : page.objects()) {
-            head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key(), size)));
+            if (!isOmitted.test(object.key())) {
+head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key(), size)));
+}
         }
         return new ObjectStore.Page(shown, page.nextToken());
     }
@@ -237,11 +279,23 @@ final class Bucket {
         return deleted.contains(key);
     }
 
+    /** The cluster cannot tell such a backup from one that an operator has undeleted, although it may lack its data. */
+    boolean hasReturned(String backupId) {
+        return returnedBackups.contains(backupId);
+    }
+
+    Set<String> returnedBackups() {
+        return returnedBackups;
+    }
+
     void onBackupsDeleted(List<String> backupIds) {
         deletedBackups.addAll(backupIds);
     }
 
     void put(String key, byte[] bytes) {
+        if (isManifest(key) && deleted.contains(key)) {
+            returnedBackups.add(ObjectKeys.backupId(key));
+        }
         putUnchecked(key, bytes);
         if (key.endsWith(".log")) {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
@@ -255,8 +309,7 @@ final class Bucket {
 
     void putUnchecked(String key, byte[] bytes) {
         try {
-            objects.put(key, bytes);
-            damaged.remove(key);
+            objects.put(key, bytes); damaged.remove(key); writes++; locks().ifPresent(all -> all.onUpload(key));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -276,6 +329,9 @@ final class Bucket {
                         StoredObjects.verify(objects, object);
                     }
                 }
+                locks().ifPresent(all -> all.check(
+                        manifest,
+                        named.stream().map(StoredObject::getKey).filter(one -> !isDamaged(one) && !deleted.contains(one))));
                 backups.put(backupId, named.stream().map(StoredObject::getKey).collect(Collectors.toSet()));
                 coverage.count(Invariant.BACKUP_OBJECTS);
             }
@@ -292,8 +348,7 @@ final class Bucket {
     }
 
     void delete(String key) {
-        deleted.add(key);
-        if (isManifest(key)) {
+        deleted.add(key); writes++; if (isManifest(key)) {
             backups.remove(ObjectKeys.backupId(key));
         }
         backups.keySet().removeIf(id -> deletedBackups.contains(id) && hiddenBackups.contains(id));

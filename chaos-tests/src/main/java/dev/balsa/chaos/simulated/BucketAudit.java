@@ -8,8 +8,10 @@ import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
+import dev.balsa.proto.v1.DeleteBackupRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -93,7 +95,25 @@ final class BucketAudit extends ScriptedClient {
         needed.forEach(key -> problems.add("the store lacks " + key));
         isDone = problems.isEmpty();
         surplus = String.join(", ", problems.stream().limit(4).toList());
-        pause(500, isDone ? this::rest : this::takeOverIfAsked);
+        pause(500, isDone ? this::rest : () -> deleteReturned(image));
+    }
+
+    /** A backup that a late write has brought back stays until an operator deletes it. */
+    private void deleteReturned(MetadataImage image) {
+        ObjectKeys keys = SimulatedMachine.objectKeys(machines);
+        bucket.returnedBackups().stream()
+                .filter(id -> !image.backups().abandoned().contains(id))
+                .filter(id -> image.backups().backup(id).isPresent()
+                        || bucket.shows(keys.manifest(id))
+                        || bucket.shows(ObjectKeys.otherCopy(keys.manifest(id)).orElseThrow()))
+                .findFirst()
+                .ifPresentOrElse(
+                        id -> ask(
+                                BackupServiceGrpc.getDeleteBackupMethod(),
+                                DeleteBackupRequest.newBuilder().setBackupId(id).build(),
+                                _ -> audit(),
+                                _ -> takeOverIfAsked()),
+                        this::takeOverIfAsked);
     }
 
     private boolean isOfLostTopic(String key, MetadataImage image) {

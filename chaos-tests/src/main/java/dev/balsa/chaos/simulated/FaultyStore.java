@@ -12,14 +12,17 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -180,7 +183,43 @@ final class FaultyStore implements ObjectStore {
     @Override
     public Page list(String prefix, String token) throws IOException {
         call("list", prefix);
-        return bucket.list(prefix, token);
+        Page page = bucket.list(prefix, token);
+        if (page.objects().isEmpty() || !strikes(FaultKind.STORE_SHORT_LISTINGS)) {
+            return page;
+        }
+        return new Page(
+                page.objects().stream()
+                        .sorted(Comparator.comparing(Listed::key))
+                        .limit(random.nextInt(page.objects().size()))
+                        .toList(),
+                "");
+    }
+
+    @Override
+    public boolean isVersioned() {
+        return bucket.locks().isPresent();
+    }
+
+    @Override
+    public Duration defaultRetention() {
+        return bucket.locks().map(ObjectLocks::retention).orElse(Duration.ZERO);
+    }
+
+    @Override
+    public Optional<Lock> lock(String key) throws IOException {
+        if (bucket.locks().isEmpty()) {
+            return Optional.empty();
+        }
+        call("lock", key);
+        if (!bucket.shows(key)) {
+            throw ObjectStoreException.notFound(key);
+        }
+        return bucket.locks().get().of(key);
+    }
+
+    @Override
+    public void setLock(String key, Lock lock) throws IOException {
+        change("extend", key, target -> target.locks().orElseThrow().extend(key, lock));
     }
 
     @Override
@@ -190,6 +229,10 @@ final class FaultyStore implements ObjectStore {
 
     @Override
     public void delete(String key) throws IOException {
+        if (strikes(FaultKind.STORE_DENIED_DELETES)) {
+            send("refused delete", key);
+            throw refused();
+        }
         change("delete", key, target -> target.delete(key));
     }
 
@@ -254,9 +297,15 @@ final class FaultyStore implements ObjectStore {
         if (faults.contains(Fault.of(FaultKind.STORE_OUTAGE))) {
             bucket.coverage().count(Coverage.Event.STORE_FAULTS);
             throw unavailable();
+        } else if (bucket.refuses(operation, key)) {
+            throw refused();
         } else if (bucket.fails(operation, key) || strikes(FaultKind.STORE_ERRORS)) {
             throw unavailable();
         }
+    }
+
+    private static ObjectStoreException refused() {
+        return new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the simulated store denies access");
     }
 
     private ObjectStoreException unavailable() {

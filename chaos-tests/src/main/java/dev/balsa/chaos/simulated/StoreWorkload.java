@@ -4,7 +4,11 @@ import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.proto.v1.ClusterProblem;
+import dev.balsa.simulation.engine.Randomness;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -12,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives the brokers an object store, and checks in the end that it holds only what is needed. */
 final class StoreWorkload implements Workload {
-    private final SimulatedCluster cluster;
+    private static final Instant AFTER_ALL_CLOCKS = Instant.parse("2200-01-01T00:00:00Z");
+
+ private final SimulatedCluster cluster;
     private final Bucket bucket;
 
     /** The ids of the topics that a broker knew during a rollback, which may have lost their creation. */
@@ -25,6 +31,11 @@ final class StoreWorkload implements Workload {
         this.cluster = cluster;
         this.cleaners = new Clients(cluster.context());
         this.bucket = new Bucket(cluster.world().coverage());
+        Randomness random = cluster.world().random("bucket");
+        // A copy of a bucket would have locks of its own.
+        if (!cluster.has(Feature.STORE_FORK) && random.chance(0.5)) {
+            bucket.enableVersioning(AFTER_ALL_CLOCKS, cluster.world()::nowMs).setDefault(Duration.ofDays(random.pick(List.of(0, 30, 30))), true);
+        }
         cluster.addOptions(
                 Map.of("object.store.scrub.interval.ms", "5000", "object.store.scrub.bytes.per.second", "1000000000"));
         for (SimulatedMachine machine : cluster.machines()) {

@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /** What the clients of the backup workload share. Thread-safe. */
 public final class BackupLoad {
@@ -46,6 +47,7 @@ public final class BackupLoad {
     private final Map<String, Long> listedMs = new ConcurrentHashMap<>();
     private final Set<String> markedDamaged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger racingTurns = new AtomicInteger();
+ private volatile Predicate<String> hasReturned = _ -> false;
 
     /** @param nowMs the clock of {@link ClientProcess#nowMs} */
     public BackupLoad(WorkloadContext context, LongSupplier nowMs) {
@@ -79,6 +81,15 @@ public final class BackupLoad {
         sources.stream()
                 .filter(source -> source.topic().topic().equals(topic))
                 .forEach(source -> wanted.add(new Wanted(backupId, source)));
+    }
+
+    /** Names the backups that a late write has brought back after their deletion. They may lack their data. */
+    public void setReturned(Predicate<String> backupIds) {
+        hasReturned = backupIds;
+    }
+
+    boolean hasReturned(String backupId) {
+        return hasReturned.test(backupId);
     }
 
     /** Whether an operator has asked to delete the backup. */

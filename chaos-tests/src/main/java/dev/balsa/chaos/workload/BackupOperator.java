@@ -64,7 +64,7 @@ public final class BackupOperator extends ScriptedClient {
     public List<String> backupIds() {
         return backups.stream()
                 .map(Backup::getBackupId)
-                .filter(id -> !load.deleted.contains(id))
+                .filter(id -> !load.deleted.contains(id) && !load.hasReturned(id))
                 .toList();
     }
 
@@ -185,7 +185,7 @@ public final class BackupOperator extends ScriptedClient {
 
     private void list(Runnable then) {
         ask(BackupServiceGrpc.getListBackupsMethod(), ListBackupsRequest.getDefaultInstance(), response -> {
-            backups = response.getBackupsList();
+            backups = response.getBackupsList().stream().filter(backup -> !load.hasReturned(backup.getBackupId())).toList();
             hasListingProblems = response.getProblemsCount() > 0;
             for (Backup backup : backups) {
                 listed.add(backup.getBackupId());

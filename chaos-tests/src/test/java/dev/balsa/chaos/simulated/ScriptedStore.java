@@ -1,9 +1,13 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.log.io.ObjectStore;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /** The object store of a {@link ScriptedCluster}. Its faults affect the brokers, but not the test's own access. */
 public final class ScriptedStore {
@@ -20,6 +24,34 @@ public final class ScriptedStore {
      */
     public void fail(BiPredicate<String, String> calls) {
         bucket.fail(calls);
+    }
+
+    /** Like {@link #fail}, but as a policy denies them. The operations on locks are lock and extend. */
+    public void refuse(BiPredicate<String, String> calls) {
+        bucket.refuse(calls);
+    }
+
+    /** Leaves these keys out of listings, which still claim to be complete. */
+    public void omit(Predicate<String> keys) {
+        bucket.omit(keys);
+    }
+
+    /**
+ * Turns on versioning, and locks later uploads for this time unless it is zero.
+ *
+ * @param now the time at which the clock of the store stands still; only the first call sets it
+ */
+ public void setDefaultRetention(Instant now, Duration retention, boolean isCompliance) {
+        bucket.enableVersioning(now, () -> 0).setDefault(retention, isCompliance);
+    }
+
+    public Optional<ObjectStore.Lock> lock(String key) {
+        return bucket.locks().flatMap(locks -> locks.of(key));
+    }
+
+    /** Counts uploads and deletions. */
+    public long writes() {
+        return bucket.writes();
     }
 
     public void reportSpare(long bytes) {

@@ -8,6 +8,7 @@ import dev.balsa.broker.backup.NeededObject;
 import dev.balsa.broker.backup.ObjectRebuild;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.backup.PartitionBackups;
@@ -86,16 +87,22 @@ final class PartitionSalvage {
                                 : withoutDescription(description, damage.get(), listed)));
     }
 
-    /** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
+    private record Listed(List<NeededObject> segments, Optional<String> doubt) {}
+
+/** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
     private CompletableFuture<List<NeededObject>> listSegments(boolean isDescriptionLost) {
         if (!request.getPastBackup() && !isDescriptionLost) {
             return CompletableFuture.completedFuture(List.of());
         }
         String folder = ObjectKeys.ofOwner(partition.summary().getDescription().getKey())
                         .topics() + name() + "/";
-        return tasks.onStore(store -> new ObjectRebuild(store.source()).segments(folder, topic()))
-                .thenApply(all -> {
-                    List<NeededObject> usable = all.stream()
+        return tasks.onStore(store -> {
+                    var pages = new ListingPages(folder);
+                    return new Listed(new ObjectRebuild(store.source()).segments(pages, topic()), pages.doubt());
+                })
+                .thenApply(listed -> {
+                    listed.doubt.ifPresent(doubt -> salvage.warn("tiered segments may have been missed: " + doubt));
+                    List<NeededObject> usable = listed.segments.stream()
                             .filter(segment -> request.getPastBackup() || segment.endOffset() <= endOffset())
                             .toList();
                     long knownOffset = isDescriptionLost ? partition.summary().getStartOffset() : endOffset();
