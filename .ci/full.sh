@@ -44,7 +44,7 @@ run_tagged_tests() {
 
 part_disaster-tests() {
   require_debian jq:jq
-  require_conda weed:seaweedfs=4.18
+  require_conda weed:seaweedfs=4.18 minio:minio-server=2025.01.20.14.49.07 mc:minio-client=2025.08.13.08.35.41
   run_tagged_tests disaster-tests -Dbalsa.s3.server=seaweedfs
 }
 

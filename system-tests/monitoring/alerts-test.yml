@@ -65,6 +65,16 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="BalsaBackupOverdue",job="late"}', value: 1}]
 
+  - name: a backup with short locks fires
+    interval: 1m
+    input_series:
+      - {series: 'balsa_backup_unprotected{job="short",instance="a"}', values: 1x10}
+      - {series: 'balsa_controller_active{job="short",instance="a"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="BalsaBackupUnprotected",job="short"}', value: 1}]
+
   - name: a damaged backup fires once per cluster, but not by the view of a node that is cut off
     interval: 1m
     input_series:

@@ -201,6 +201,14 @@ groups:
           summary: '{{ $value }} backups of {{ $labels.job }} have lost objects and cannot be restored in full.'
           description: 'Run `balsa cluster health`, which names them. See docs/guides/backup.md#restore-a-damaged-backup.'
 
+      - alert: BalsaBackupUnprotected
+        expr: max by (job) (balsa_backup_unprotected and on (job, instance) balsa_controller_active == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The newest backup of {{ $labels.job }} is not known to be locked for the default retention of its bucket.'
+          description: 'Run `balsa cluster health` for the cause. See docs/guides/backup.md#protect-backups-from-deletion.'
+
       - alert: BalsaBackupOverdue
         expr: max by (job) (balsa_backup_overdue and on (job, instance) balsa_controller_active == 1) == 1
         for: 5m

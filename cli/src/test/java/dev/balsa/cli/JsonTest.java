@@ -37,7 +37,8 @@ class JsonTest {
     /** Commands print these records as they are, so renaming a component would break scripts. */
     @ParameterizedTest
     @CsvSource({
-        "BackupContents, backup topics lost",
+        "BackupContents, backup topics lost protection",
+"BackupContents$Protection, untilMs unknown incomplete",
         "BackupContents$Partition, partition startOffset endOffset sizeBytes",
         "BackupContents$Topic, name replicationFactor configs partitions",
         "BackupDescription, backupId clusterId cutTimeMs scheduled topicCount partitionCount sizeBytes uploadedBytes"

@@ -1,14 +1,18 @@
 package dev.balsa.system;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.balsa.broker.config.PortBlock;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
@@ -19,7 +23,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 
 /**
  * An S3 server with one bucket, in a process of its own. The system property {@code balsa.s3.server} selects {@code
- * s3proxy} (the default, from Maven), or {@code seaweedfs} or {@code rclone}, which must be on the PATH.
+ * s3proxy} (the default, from Maven), or {@code seaweedfs}, {@code rclone} or {@code minio}, which must be on the PATH.
  */
 public final class S3Server implements AutoCloseable {
     public static final String BUCKET = "balsa";
@@ -30,13 +34,14 @@ public final class S3Server implements AutoCloseable {
     private final Process process;
     private final Path log;
 
-    private S3Server(Path directory) throws IOException {
+    private S3Server(Path directory, String name) throws IOException {
         Path data = Files.createDirectories(directory.resolve("data"));
         log = directory.resolve("server.log");
-        List<String> command = switch (System.getProperty("balsa.s3.server", "s3proxy")) {
+        List<String> command = switch (name) {
             case "s3proxy" -> s3proxy(data);
             case "seaweedfs" -> seaweedfs(data);
-            case "rclone" ->
+            case "minio" -> List.of("minio", "server", data.toString(), "--address", "127.0.0.1:" + ports.first(), "--certs-dir", directory.resolve("certs").toString());
+case "rclone" ->
                 List.of(
                         "rclone",
                         "serve",
@@ -51,13 +56,28 @@ public final class S3Server implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().putAll(environment());
+        builder.environment().putAll(Map.of("MINIO_ROOT_USER", ACCESS_KEY, "MINIO_ROOT_PASSWORD", SECRET_KEY, "MINIO_BROWSER", "off", "MINIO_UPDATE", "off"));
         process = builder.start();
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     }
 
     /** Returns once the bucket accepts writes. */
     public static S3Server start(Path directory) throws IOException {
-        S3Server server = new S3Server(directory.toAbsolutePath());
+        return start(directory, System.getProperty("balsa.s3.server", "s3proxy"));
+    }
+
+    /** Starts this server, whatever the system property says. Skips the test if it is not installed. */
+    public static S3Server startInstalled(Path directory, String name, String... programs) throws IOException {
+        for (String program : programs) {
+            assumeTrue(
+                    Stream.of(System.getenv("PATH").split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
+                    program + " is not on the PATH");
+        }
+        return start(directory, name);
+    }
+
+    private static S3Server start(Path directory, String name) throws IOException {
+        S3Server server = new S3Server(directory.toAbsolutePath(), name);
         try {
             server.createBucket();
             return server;
@@ -126,6 +146,26 @@ public final class S3Server implements AutoCloseable {
             command.add("-" + service + ".port.grpc=" + port++);
         }
         return command;
+    }
+
+    /** Adds a user of MinIO with this policy, and returns its credentials for another process. Needs {@code mc}. */
+    public Map<String, String> addUser(String name, String policy) throws IOException, InterruptedException {
+        Path file = Files.writeString(log.resolveSibling(name + ".json"), policy);
+        mc("admin", "user", "add", "s3", name, name + "-secret");
+        mc("admin", "policy", "create", "s3", name, file.toString());
+        mc("admin", "policy", "attach", "s3", name, "--user", name);
+        return Map.of("AWS_ACCESS_KEY_ID", name, "AWS_SECRET_ACCESS_KEY", name + "-secret");
+    }
+
+    private void mc(String... arguments) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of("mc"), Stream.of(arguments)).toList()).redirectErrorStream(true);
+        builder.environment().put("MC_CONFIG_DIR", log.resolveSibling("mc").toString());
+        builder.environment().put("MC_HOST_s3", endpoint().replace("://", "://" + ACCESS_KEY + ":" + SECRET_KEY + "@"));
+        Process mc = builder.start();
+        String output = new String(mc.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (mc.waitFor() != 0) {
+            throw new IOException("mc failed: " + output);
+        }
     }
 
     /** Returns a new client, which the caller closes. */

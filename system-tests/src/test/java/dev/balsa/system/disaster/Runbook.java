@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class Runbook {
     private static final Pattern HEADING_OR_BLOCK = Pattern.compile("(?ms)^##+ ([^\\n]+)$|^```sh\\n(.*?)^```$");
     private static final String EXAMPLE_URL = "s3://my-bucket/balsa";
-    private static final int TESTED_SECTIONS = 7;
+    private static final int TESTED_SECTIONS = 8;
     private static final String PRELUDE = """
             BALSA=("$@")
             balsa() { "${BALSA[@]}" "$@"; }
@@ -38,8 +38,7 @@ final class Runbook {
     Runbook(Path directory, String bootstrap, String oldUrl, String lostClusterId) throws IOException {
         variables = Files.writeString(directory.resolve("variables"), "");
         output = directory.resolve("output");
-        environment =
-                Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId);
+        environment = new HashMap<>(Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId));
         Matcher page = HEADING_OR_BLOCK.matcher(Files.readString(Path.of("../docs/guides/cluster-is-gone.md")));
         String heading = "";
         while (page.find()) {
@@ -50,6 +49,11 @@ final class Runbook {
             }
         }
         assertEquals(TESTED_SECTIONS, sections.size(), "each of these needs a test: " + sections.keySet());
+    }
+
+    /** Sets a variable that the page leaves to its reader. */
+    void set(String name, String value) {
+        environment.put(name, value);
     }
 
     /** Returns the output and the errors. The flags are added to the last command. */

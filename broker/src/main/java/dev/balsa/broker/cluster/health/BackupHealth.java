@@ -26,7 +26,7 @@ public record BackupHealth(BackupState state) {
     }
 
     /** Describes how the locks of the newest backup fall short of the bucket's default retention, with the remedy. */
-    Optional<String> unprotected() {
+    public Optional<String> unprotected() {
         return state.backups().stream().findFirst().flatMap(manifest -> {
             BackupProtection protection = manifest.getProtection();
             String backup = "backup " + manifest.getBackup().getBackupId();

@@ -42,6 +42,7 @@ public record ObjectStoreMetrics(ObjectStoreMonitor monitor) implements MetricSo
                 monitor.backupAge().map(age -> age.toMillis() / 1e3).orElse(Double.POSITIVE_INFINITY));
         samples.add(Metric.BACKUP_FAILED, monitor.backups().failure().isPresent() ? 1 : 0);
         samples.add(Metric.BACKUPS_DAMAGED, (double) monitor.backups().damagedBackups());
-        samples.add(Metric.BACKUP_OVERDUE, report.isBackupOverdue() ? 1 : 0);
+        samples.add(Metric.BACKUP_UNPROTECTED, monitor.backups().unprotected().isPresent() ? 1 : 0);
+ samples.add(Metric.BACKUP_OVERDUE, report.isBackupOverdue() ? 1 : 0);
     }
 }
