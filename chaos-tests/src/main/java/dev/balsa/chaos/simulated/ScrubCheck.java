@@ -156,7 +156,10 @@ final class ScrubCheck {
 
     private void scrub() {
         state().backups().forEach(manifest -> covered.add(id(manifest)));
-        SegmentObject.listedBy(cluster.machines()).forEach(segment -> covered.add(segment.logKey()));
+        SegmentObject.listedBy(cluster.machines()).stream()
+                // The scrub takes up a topic once its restore has ended, and it serves clients.
+                .filter(segment -> !state().isRestoring(segment.partition().topic()))
+                .forEach(segment -> covered.add(segment.logKey()));
         operator.ask(
                 BackupServiceGrpc.getScrubStoreMethod(),
                 ScrubStoreRequest.getDefaultInstance(),
