@@ -8,13 +8,19 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
+import java.util.Objects;
 
 /**
  * The error of a failed call.
  *
  * @param isDefinite whether the request is known not to have taken effect, and never will
+ * @param message the broker's explanation, which tells the causes of one reason apart; may be empty
  */
-public record FailedCall(String reason, boolean isDefinite) {
+public record FailedCall(String reason, boolean isDefinite, String message) {
+    FailedCall(String reason, boolean isDefinite) {
+        this(reason, isDefinite, "");
+    }
+
     public boolean is(ErrorReason other) {
         return reason.equals(other.name());
     }
@@ -24,7 +30,7 @@ public record FailedCall(String reason, boolean isDefinite) {
     }
 
     public static FailedCall of(PartitionError error) {
-        return new FailedCall(error.getReason(), error.getDefinitelyNotWritten());
+        return new FailedCall(error.getReason(), error.getDefinitelyNotWritten(), error.getMessage());
     }
 
     public static FailedCall of(StatusRuntimeException failure) {
@@ -44,7 +50,8 @@ public record FailedCall(String reason, boolean isDefinite) {
             ErrorInfo info = detail.unpack(ErrorInfo.class);
             return new FailedCall(
                     info.getReason(),
-                    Boolean.parseBoolean(info.getMetadataOrDefault("definitely_not_written", "false")));
+                    Boolean.parseBoolean(info.getMetadataOrDefault("definitely_not_written", "false")),
+                    Objects.requireNonNullElse(failure.getStatus().getDescription(), ""));
         } catch (InvalidProtocolBufferException e) {
             return new FailedCall(failure.getStatus().getCode().name() + " without readable details", false);
         }

@@ -28,6 +28,7 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
@@ -134,15 +135,22 @@ final class QueueLifecycle {
 
     private void redrive(String token, List<Delivery> first) {
         var request = RedriveQueueRequest.newBuilder().setGroup(queue.group()).setPageToken(token);
-        change(QueueServiceGrpc.getRedriveQueueMethod(), request.build(), response -> {
-            if (!response.getNextPageToken().isEmpty()) {
-                redrive(response.getNextPageToken(), first);
-                return;
-            }
-            queue.describe(client, state -> {
-                expect(state.getCounts().getBacklog() > 0, "a redrive has ended without its record");
-                receive(RECORDS, redriven -> onRedriven(redriven, first));
-            });
+        // Letters whose delivery to the redrive was lost stay locked for LOCK_MS, which outlasts the expectations.
+        change(
+                QueueServiceGrpc.getRedriveQueueMethod(),
+                request.build(),
+                response -> onPage(response.getNextPageToken(), first),
+                failure -> failure.is(ErrorReason.THROTTLED));
+    }
+
+    private void onPage(String nextToken, List<Delivery> first) {
+        if (!nextToken.isEmpty()) {
+            redrive(nextToken, first);
+            return;
+        }
+        queue.describe(client, state -> {
+            expect(state.getCounts().getBacklog() > 0, "a redrive has ended without its record");
+            receive(RECORDS, redriven -> onRedriven(redriven, first));
         });
     }
 
@@ -237,11 +245,17 @@ final class QueueLifecycle {
     }
 
     private <Q, S> void change(MethodDescriptor<Q, S> method, Q request, Consumer<S> done) {
+        change(method, request, done, _ -> false);
+    }
+
+    /** @param isLasting selects the definite failures after which the request is not repeated either */
+    private <Q, S> void change(
+            MethodDescriptor<Q, S> method, Q request, Consumer<S> done, Predicate<FailedCall> isLasting) {
         client.pause(
                 client.random.between(0, maxPauseMs),
                 () -> client.ask(method, request, done, failure -> {
                     client.blame(() -> method.getBareMethodName() + " returned " + failure);
-                    if (!failure.isDefinite()) {
+                    if (!failure.isDefinite() || isLasting.test(failure)) {
                         end(false);
                     }
                 }));

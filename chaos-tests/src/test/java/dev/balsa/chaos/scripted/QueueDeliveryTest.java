@@ -225,6 +225,40 @@ class QueueDeliveryTest {
     }
 
     @Test
+    void redriveLeavesNoLocksWhenTheLeaderMovesAtAnyMoment() {
+        createQueueOnSlowNetwork("moving");
+        for (int round = 0; round < 60; round++) {
+            produce("moving-dead", 0, deadLetter("moving", "moving", "0"));
+            var page = redrive(1 + round % 3, "moving", "");
+            cluster.advance(Duration.ofMillis(2L * round));
+            int leader = cluster.via(1).leader("moving-dead", 0);
+            cluster.eventually(() -> cluster.via(leader).transferLeadership("moving-dead", 0, leader % 3 + 1));
+            cluster.await("the call ends", page::isDone);
+            cluster.advance(Duration.ofSeconds(1));
+
+            var rest = redrive(1, "moving", "");
+            assertEquals(Set.of(), calls.errors(rest), rest::toString);
+            assertEquals(round + 1, cluster.via(1).endOffset("moving", 0));
+        }
+    }
+
+    @Test
+    void recordsOfACancelledReceiveAreGivenBackWhenTheLeaderMoves() {
+        createQueueOnSlowNetwork("left");
+        for (int round = 0; round < 20; round++) {
+            produce("left", 0, RECORD);
+            int leader = cluster.via(1).leader("left", 0);
+            var call = receive(leader % 3 + 1, "left", "");
+            cluster.advance(Duration.ofMillis(round));
+            assertTrue(call.cancel(true));
+            cluster.eventually(() -> cluster.via(leader).transferLeadership("left", 0, leader % 3 + 1));
+            cluster.advance(Duration.ofSeconds(1));
+
+            assertEquals(0, describe("left").getCounts().getLocked());
+        }
+    }
+
+    @Test
     void receiptsSurviveAFailoverAndALostMajorityIsAnError() {
         createQueue("failover", 1, Map.of());
         produce("failover", 0, RECORD.repeat(2));
@@ -243,6 +277,15 @@ class QueueDeliveryTest {
     private void createQueue(String name, int partitions, Map<String, String> options) {
         cluster.via(1).createTopic(name, partitions, 3, options);
         call(QueueServiceGrpc.getCreateQueueMethod(), queue(name));
+    }
+
+    private void createQueueOnSlowNetwork(String name) {
+        createQueue(name, 1, Map.of());
+        addDeadLetterTopic(name, Map.of());
+        redriveAll(1, name, "");
+        BROKERS.forEach(from -> BROKERS.stream()
+                .filter(to -> !to.equals(from))
+                .forEach(to -> cluster.delay(from, to, Duration.ofMillis(5))));
     }
 
     private void addDeadLetterTopic(String group, Map<String, String> options) {

@@ -7,6 +7,7 @@ import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import java.util.Objects;
 import io.grpc.Status;
 
 /**
@@ -38,8 +39,10 @@ final class BlockingChannel extends Channel {
         if (isBlocking && !isUnary) {
             throw new IllegalArgumentException("Use an asynchronous stub for " + method.getFullMethodName());
         }
-        ClientCall<Q, S> call = channel.newCall(
-                method, CallOptions.DEFAULT.withOption(SimulatedChannel.TIMEOUT_MS, isUnary ? TIMEOUT_MS : 0));
+        long timeoutMs =
+                Objects.requireNonNullElse(options.getOption(SimulatedChannel.TIMEOUT_MS), isUnary ? TIMEOUT_MS : 0);
+        ClientCall<Q, S> call =
+                channel.newCall(method, CallOptions.DEFAULT.withOption(SimulatedChannel.TIMEOUT_MS, timeoutMs));
         return isBlocking ? new BlockingCall<>(call) : call;
     }
 

@@ -51,7 +51,10 @@ import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import dev.balsa.simulation.engine.InvariantViolation;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,6 +77,11 @@ public final class BlockingClient {
     /** Returns a channel for generated stubs. It ignores their deadlines; a unary call times out after 30 s. */
     public Channel channel() {
         return channel;
+    }
+
+    /** Creates a call with a timeout in simulated time. */
+    public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, long timeoutMs) {
+        return channel.newCall(method, CallOptions.DEFAULT.withOption(SimulatedChannel.TIMEOUT_MS, timeoutMs));
     }
 
     public static TopicPartition partition(String topic, int partition) {

@@ -31,13 +31,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** Serves one Acknowledge request, with one call per local partition and one per other leader. */
 final class Acknowledgements {
     private static final long MAX_DELAY_MS = TimeUnit.DAYS.toMillis(7);
 
     /** A silent leader delays the results of the others by this much. */
-    private static final long TIMEOUT_MS = 5_000;
+    static final long TIMEOUT_MS = 5_000;
 
     private record Target(long queueId, int partition) {}
 
@@ -46,13 +47,16 @@ final class Acknowledgements {
     private final DeliveryDependencies shared;
     private final Access access;
     private final AcknowledgeRequest request;
+    private final LongSupplier timeoutNanos;
 
     /** Each element has one writer, whose future the response waits for. */
     private final AcknowledgeResult[] results;
 
     private volatile int lockMs;
 
-    Acknowledgements(DeliveryDependencies shared, Access access, AcknowledgeRequest request) {
+    /** @param timeoutNanos returns the time for a call to a leader that starts now */
+    Acknowledgements(DeliveryDependencies shared, Access access, AcknowledgeRequest request, LongSupplier timeoutNanos) {
+        this.timeoutNanos = timeoutNanos;
         this.shared = shared;
         this.access = access;
         this.request = request;
@@ -163,7 +167,7 @@ final class Acknowledgements {
                 queue.id(), "", items.stream().map(Item::ack).toList());
         return orFail(
                 items,
-                shared.within(timeoutNanos(), replica.queues().share(share)).thenAccept(result -> {
+                shared.within(timeoutNanos.getAsLong(), replica.queues().share(share)).thenAccept(result -> {
                     lockMs = result.lockMs();
                     for (int i = 0; i < items.size(); i++) {
                         Failure failure = result.ackFailures().get(i);
@@ -185,7 +189,7 @@ final class Acknowledgements {
         return orFail(
                 items,
                 shared.peers()
-                        .acknowledge(access.context(), leaderId, part.build(), timeoutNanos())
+                        .acknowledge(access.context(), leaderId, part.build(), timeoutNanos.getAsLong())
                         .thenAccept(response -> {
                             if (response.getLockMs() > 0) {
                                 lockMs = response.getLockMs();
@@ -194,10 +198,6 @@ final class Acknowledgements {
                                 results[items.get(i).index()] = response.getResults(i);
                             }
                         }));
-    }
-
-    private long timeoutNanos() {
-        return access.context().timeoutNanos(TIMEOUT_MS);
     }
 
     private CompletableFuture<?> orFail(List<Item> items, CompletableFuture<?> part) {

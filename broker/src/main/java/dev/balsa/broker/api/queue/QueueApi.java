@@ -24,6 +24,9 @@ import java.util.OptionalInt;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AcknowledgeResult;
 
 /** Delivers and acknowledges the records of queues, through any broker. Thread-safe and non-blocking. */
 public final class QueueApi {
@@ -132,14 +135,34 @@ public final class QueueApi {
 
     /** Returns one result per acknowledgement. Fails as a whole only if it is too large or the group is denied. */
     public CompletableFuture<AcknowledgeResponse> acknowledge(RequestContext context, AcknowledgeRequest request) {
-        return intercepted.acknowledge(context, request, () -> serveAcknowledge(context, request));
+        LongSupplier timeoutNanos = () -> context.timeoutNanos(Acknowledgements.TIMEOUT_MS);
+        return intercepted.acknowledge(context, request, () -> serveAcknowledge(context, request, timeoutNanos));
     }
 
-    CompletableFuture<AcknowledgeResponse> serveAcknowledge(RequestContext context, AcknowledgeRequest request) {
+    /** Acknowledges records that this broker has consumed for a client, whose deadline therefore does not apply. */
+    CompletableFuture<Void> acknowledgeOwn(RequestContext context, AcknowledgeRequest request) {
+        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(Acknowledgements.TIMEOUT_MS);
+        return UnlockRetry.start(
+                shared,
+                () -> serveAcknowledge(context, request, () -> timeoutNanos).thenCompose(QueueApi::failIfRetriable));
+    }
+
+    private static CompletableFuture<Void> failIfRetriable(AcknowledgeResponse response) {
+        for (AcknowledgeResult result : response.getResultsList()) {
+            var reason = ErrorReason.named(result.getError().getReason()).filter(ErrorReason::isRetriable);
+            if (reason.isPresent()) {
+                return Futures.failed(Failure.of(reason.get(), result.getError().getMessage()));
+            }
+        }
+        return CompletableFuture.allOf();
+    }
+
+    private CompletableFuture<AcknowledgeResponse> serveAcknowledge(
+            RequestContext context, AcknowledgeRequest request, LongSupplier timeoutNanos) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(request.getGroup()));
             Failures.checkRange("the number of acknowledgements", request.getAcknowledgementsCount(), 0, MAX_RECORDS);
-            return new Acknowledgements(shared, access, request).start();
+            return new Acknowledgements(shared, access, request, timeoutNanos).start();
         });
     }
 

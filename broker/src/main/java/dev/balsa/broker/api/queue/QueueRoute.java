@@ -102,9 +102,21 @@ final class QueueRoute {
         });
     }
 
-    /** Unlocks records that no client has seen. If that fails, their locks expire, as after a lost response. */
     void giveBack(ReceiveResponse records) {
-        var _ = undo(records.getDeliveriesList(), true);
+        var _ = giveBack(records.getDeliveriesList());
+    }
+
+    /**
+     * Unlocks records that no client has seen. If that keeps failing, their locks expire, as after a lost response.
+     *
+     * @param deliveries of one partition
+     */
+    CompletableFuture<Void> giveBack(List<Delivery> deliveries) {
+        // The retries outlive the call to which the records are charged.
+        List<Delivery> locks = deliveries.stream()
+                .map(delivery -> delivery.toBuilder().clearRecord().build())
+                .toList();
+        return UnlockRetry.start(shared, () -> undo(locks, true).thenAccept(_ -> {}));
     }
 
     /** @param deliveries of one partition */

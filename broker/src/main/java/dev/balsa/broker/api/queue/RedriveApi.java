@@ -203,8 +203,9 @@ public final class RedriveApi {
                     .thenCompose(hasAdvanced -> {
                         if (!hasAdvanced && held(partition) > 0) {
                             return Futures.failed(
-                                    Failures.throttled("another redrive or consumer holds dead letters of "
-                                                    + name(partition) + "; try again once their locks have ended")
+                                    Failures.throttled("dead letters of " + name(partition)
+                    + " are locked by another redrive or consumer, or by a redrive that a broker failure has interrupted; try again"
+                    + " after the group's share.record.lock.duration.ms")
                                             .withRetryAfterMs(LOCKED_RETRY_MS));
                         }
                         return step(hasAdvanced

@@ -181,7 +181,9 @@ final class RedriveStep {
         List<Delivery> others = letters.stream()
                 .filter(letter -> !finishedReceipts.contains(letter.getReceipt()))
                 .toList();
-        // A letter whose acknowledgement fails stays unfinished, so a later step sends it again.
-        return CompletableFuture.allOf(queues.serveAcknowledge(context, request.build()), route.undo(others, true));
+        // If the retries fail, the letters stay locked for the group's lock duration, and are then sent again.
+        return shared.within(
+                context.timeoutNanos(),
+                CompletableFuture.allOf(queues.acknowledgeOwn(context, request.build()), route.giveBack(others)));
     }
 }
