@@ -13,7 +13,11 @@ import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.ReceiveResponse;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ACLs of queues, on brokers with logins. Each test's group has the name of its topic. */
+/** The ACLs and deadlines of queues, on brokers with logins. Each test's group has the name of its topic. */
 @Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class QueueDeliveryTest {
@@ -81,6 +85,35 @@ class QueueDeliveryTest {
                 cluster.call(broker, "forged", redrive, "group: 'forged'").errors()));
 
         assertEquals(1, call(redrive, "group: 'forged'").getRedriven());
+    }
+
+    /** The simulator rounds up the deadlines between brokers, so it cannot show this. */
+    @Test
+    void redriveAcceptsItsLettersAfterItsDeadline() throws Exception {
+        createQueue("late");
+        cluster.admin().createTopic(new NewTopic("late-dead", 1, 0));
+        call(
+                ConfigServiceGrpc.getAlterConfigsMethod(),
+                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'late'"
+                        + " changes {name: 'errors.deadletterqueue.topic.name' value: 'late-dead'}");
+        var redrive = QueueServiceGrpc.getRedriveQueueMethod();
+        BROKERS.forEach(broker -> eventually(() -> assertEquals(
+                Set.of(), cluster.call(broker, ADMIN, redrive, "group: 'late'").errors())));
+
+        try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor()) {
+            for (int round = 0; round < 150; round++) {
+                produce("late-dead", RECORD);
+                int broker = 1 + round % 3;
+                try (var deadline = Context.current().withDeadlineAfter(200L * round, TimeUnit.MICROSECONDS, timer)) {
+                    var _ = deadline.call(() ->
+                            cluster.call(broker, ADMIN, redrive, "group: 'late'").errors());
+                }
+            }
+        }
+
+        eventually(() -> assertEquals("", call(redrive, "group: 'late'").getNextPageToken()));
+        var letters = call(QueueServiceGrpc.getDescribeQueueMethod(), "group: 'late' topic: 'late-dead'");
+        assertEquals(0, letters.getQueues(0).getCounts().getRedelivered(), "no lock has expired");
     }
 
     private void createQueue(String name) {

@@ -46,6 +46,7 @@ final class HistoryIndex {
     private final WorkloadProgress loads = new WorkloadProgress();
     private final Map<String, Integer> faultsByName = new TreeMap<>();
     private final Set<Integer> injectedFaults = new HashSet<>();
+    private final List<HistoryEvent.Aborted> aborts = new ArrayList<>();
     private long recordsReturned;
     private long firstFaultLine;
     private long lastAcknowledgedLine;
@@ -99,6 +100,7 @@ final class HistoryIndex {
                 transactions.began(line, began);
                 expiries.began(line, began);
             }
+            case HistoryEvent.Aborted aborted -> aborts.add(aborted);
             case HistoryEvent.Expiry expiry -> expiries.add(line, expiry);
             case HistoryEvent.Joined(int process, String load) -> loads.joined(process, load);
             case HistoryEvent.Assigned _,
@@ -332,6 +334,10 @@ final class HistoryIndex {
     /** Returns the line of the first fault under load, or 0. */
     long firstFaultLine() {
         return firstFaultLine;
+    }
+
+    List<HistoryEvent.Aborted> aborts() {
+        return aborts;
     }
 
     boolean hasEnded() {

@@ -7,6 +7,7 @@ import dev.balsa.chaos.plan.PlannedFault;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Decides whether a run is void: too small or incomplete to have revealed an anomaly. */
 final class VoidRun {
@@ -14,6 +15,15 @@ final class VoidRun {
 
     /** Returns the reasons why the run is inconclusive; empty for a valid run. */
     static List<String> reasons(HistoryIndex historyIndex) {
+        if (!historyIndex.aborts().isEmpty()) {
+            // Whatever else the history lacks follows from these.
+            return historyIndex.aborts().stream()
+                    .flatMap(aborted -> Stream.concat(
+                            Stream.of("aborted: " + aborted.cause()),
+                            aborted.health().stream().map(finding -> "cluster health: " + finding)))
+                    .distinct()
+                    .toList();
+        }
         List<String> reasons = new ArrayList<>();
         long operations = historyIndex.records().count() + historyIndex.recordsReturned();
         if (operations < historyIndex.header().minimumActivity().operations()) {

@@ -23,7 +23,9 @@ public final class ExitHook implements Closeable {
     @Override
     public void close() throws IOException {
         try {
-            Runtime.getRuntime().removeShutdownHook(thread);
+            if (!Runtime.getRuntime().removeShutdownHook(thread)) {
+                return;
+            }
         } catch (IllegalStateException e) {
             // The JVM is shutting down, so the hook cleans up.
             return;

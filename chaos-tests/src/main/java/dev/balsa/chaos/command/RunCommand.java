@@ -24,7 +24,6 @@ import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.run.Scenario;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
@@ -184,25 +183,17 @@ final class RunCommand implements Callable<Integer> {
         Files.write(planCopy, PlanText.lines(plan));
         Path history = directory.resolve(HistoryReporter.FILE);
         RunOptions options = options(plan, directory.resolve("cluster"), replay(planCopy));
-        run(new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)), options, history);
+        new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)).run(history);
         CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
+        if (checkResult.outcome() != CheckResult.Outcome.PASSED) {
+            terminal.line("the brokers' logs: " + options.lab().home().resolve("broker-*/server.log"));
+        }
         terminal.line("reproduce: " + options.replay());
         Set<Anomaly> anomalies = HistoryReporter.found(checkResult);
         if (!anomalies.isEmpty() && tries > 0) {
             shrink(plan, anomalies, directory);
         }
         return HistoryReporter.exitCode(checkResult);
-    }
-
-    private static void run(ChaosRun run, RunOptions options, Path history) throws InterruptedException {
-        try {
-            run.run(history);
-        } catch (IOException e) {
-            throw ErrorMapper.of(
-                    e,
-                    "read the brokers' logs in " + options.lab().home() + "; balsa chaos report " + history
-                            + " checks the run up to here");
-        }
     }
 
     private static List<String> privilegedFaults(Plan plan) {
@@ -248,7 +239,7 @@ final class RunCommand implements Callable<Integer> {
             Files.deleteIfExists(attempt);
             AnomalyMonitor watch = new AnomalyMonitor(attempt, wanted);
             RunOptions options = options(smaller, directory.resolve("try"), "");
-            run(new ChaosRun(options, watch, line -> {}), options, attempt);
+            new ChaosRun(options, watch, line -> {}).run(attempt);
             Set<Anomaly> found = HistoryReporter.found(HistoryChecker.check(HistoryFile.open(attempt)));
             if (found.stream().anyMatch(wanted::contains)) {
                 anomaliesOfSmallest.clear();

@@ -7,7 +7,6 @@ import dev.balsa.chaos.remote.VerifyRun;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
-import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
@@ -111,11 +110,7 @@ final class VerifyCommand implements Callable<Integer> {
                         !noFaults,
                         replay(client, chosenSeed)),
                 terminal::progress);
-        try {
-            run.run(history);
-        } catch (IOException e) {
-            throw ErrorMapper.of(e, "balsa cluster health");
-        }
+        run.run(history);
         CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
         checkResult.verdicts().forEach(verdict -> terminal.line(line(verdict)));
         return switch (checkResult.outcome()) {

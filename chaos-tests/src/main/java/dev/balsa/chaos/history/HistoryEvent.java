@@ -202,6 +202,13 @@ public sealed interface HistoryEvent {
     /** From here on, the brokers may forget a producer, a transactional id or an offset that is idle this long. */
     record Expiry(long producerMs, long transactionalIdMs, long offsetsMs) implements HistoryEvent {}
 
+    /**
+     * A step of the run has failed, which makes the run inconclusive.
+     *
+     * @param health what cluster health reported afterwards, beyond what the cause says
+     */
+    record Aborted(String cause, @IfAbsent("[]") List<String> health) implements HistoryEvent {}
+
     /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

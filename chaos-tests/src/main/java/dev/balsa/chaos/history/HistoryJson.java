@@ -49,6 +49,7 @@ final class HistoryJson {
             Map.entry("backup", HistoryEvent.BackupChecked.class),
             Map.entry("queue", HistoryEvent.QueueChecked.class),
             Map.entry("tombstones", HistoryEvent.TombstonesChecked.class),
+            Map.entry("abort", HistoryEvent.Aborted.class),
             Map.entry("note", HistoryEvent.Note.class));
 
     private static final Map<Class<?>, String> EVENT_NAMES =

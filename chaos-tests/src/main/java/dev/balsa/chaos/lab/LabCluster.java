@@ -276,6 +276,13 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
+    /** See {@link ClusterHealth#findings(BalsaAdmin)}. */
+    public List<String> healthFindings() {
+        try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
+            return ClusterHealth.findings(admin);
+        }
+    }
+
     /** @throws IOException with a broker's own error, if it has exited without a reason or has not started in time */
     public void checkBrokers() throws IOException {
         for (BrokerHost host : hosts.values()) {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.nemesis;
 
+import dev.balsa.chaos.cluster.ClusterHealth;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.lab.BrokerHost;
@@ -57,7 +58,7 @@ final class HealthMonitor implements AutoCloseable {
             cluster.checkBrokers();
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw new IOException(
-                        "The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: " + problems);
+                        "The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: " + String.join("; ", ClusterHealth.describe(problems)));
             }
             for (Problem problem : problems) {
                 if (clearsQuarantine && isDivergence(problem)) {

@@ -167,7 +167,7 @@ public final class Nemesis implements AutoCloseable {
                 case SUCCESS -> injected += one.resultNow() ? 1 : 0;
                 case FAILED ->
                     throw new IOException(
-                            "a fault could not be carried out: " + one.exceptionNow(), one.exceptionNow());
+                            "a fault could not be carried out", one.exceptionNow());
                 case RUNNING, CANCELLED -> {}
             }
         }

@@ -10,6 +10,7 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.run.Phases;
+import dev.balsa.chaos.run.StepGuard;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
@@ -52,8 +53,7 @@ public final class VerifyRun {
     /**
      * @param historyFile created or overwritten
      * @throws BalsaException if the cluster is unusable at the start
-     * @throws IOException if writing the history or injecting a fault fails; the history is then incomplete and the run
-     *     is void
+     * @throws IOException if the history cannot be written; any other failure ends it with the cause
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         try (BalsaAdmin admin = new BalsaAdmin(options.client())) {
@@ -114,6 +114,8 @@ public final class VerifyRun {
                 cluster.brokers().stream().filter(BrokerDescription::alive).count();
         try (CleanUp cleanUp = new CleanUp(admin, options.name(), progress)) {
             admin.createTopic(new NewTopic(options.topic(), options.partitions(), Math.min(MAX_REPLICAS, alive)));
+            StepGuard guard = new StepGuard(history, () -> ClusterHealth.findings(admin), progress);
+            guard.attempt(() -> {
             try (Load load = new Load(
                     loads(admin, alive),
                     new Bootstrap(endpoints(cluster), options.client()),
@@ -133,8 +135,9 @@ public final class VerifyRun {
                 // The cluster has to be only as healthy as it was before the run.
                 Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
                         || (!cluster.isHealthy() && now.leaderless().isEmpty());
-                phases.finish(() -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
+                phases.finish(guard, () -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
             }
+});
             cleanUp.announce();
         }
     }

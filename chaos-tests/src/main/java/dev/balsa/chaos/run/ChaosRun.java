@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -63,8 +64,10 @@ public final class ChaosRun {
     }
 
     /**
+     * Once the cluster's machines exist, any failure ends the history with its cause and makes it void.
+     *
      * @param historyFile the file to create or overwrite
-     * @throws IOException if the harness fails, which leaves a truncated, void history
+     * @throws IOException if the machines cannot be created or the history cannot be written
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         Path parent = historyFile.toAbsolutePath().getParent();
@@ -86,7 +89,9 @@ public final class ChaosRun {
                     options.lab().forRun(options.loads(), options.plan().seed()),
                     (broker, exitCode, isExpected) ->
                             history.event(new HistoryEvent.BrokerExited(broker, exitCode, isExpected)))) {
-                run(cluster, history);
+                StepGuard guard = new StepGuard(history, cluster::healthFindings, progress);
+                guard.attempt(() -> run(cluster, history, guard));
+                new StepGuard(history, List::of, progress).attempt(cluster::close);
             }
         }
     }
@@ -98,7 +103,7 @@ public final class ChaosRun {
                 : limits;
     }
 
-    private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
+    private void run(LabCluster cluster, HistoryWriter history, StepGuard guard) throws IOException, InterruptedException {
         String brokers = cluster.hosts().size() + " brokers, whose numbers of event loops are "
                 + cluster.hosts().stream()
                         .map(host -> BrokerCores.eventLoops(options.plan().seed(), host.id()))
@@ -126,7 +131,7 @@ public final class ChaosRun {
             Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load);
             // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
             if (phases.faults(nemesis, plan, shouldStop, cluster::awaitStarted)) {
-                phases.finish(() -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
+                phases.finish(guard, () -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
             }
         }
     }

@@ -6,6 +6,7 @@ import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.run.StepGuard.Step;
 import dev.balsa.chaos.workload.Load;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,11 +31,6 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
     private static final long POLL_MS = 250;
     /** Allows for several rebalances that each wait for a session to expire. */
     private static final long KAFKA_PROGRESS_TIMEOUT_MS = 120_000;
-
-    /** A blocking step that fails if the cluster does not recover. */
-    public interface Step {
-        void run() throws IOException, InterruptedException;
-    }
 
     /** Starts the load and lets it run without faults. */
     public void quiet(long durationMs) throws IOException, InterruptedException {
@@ -72,9 +68,9 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
      *
      * @param beforeEnd adds the last events, whether or not the read succeeded
      */
-    public void finish(Step awaitHealth, Step beforeEnd) throws IOException, InterruptedException {
-        boolean hasResumed = attempt(() -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
-        boolean isRead = attempt(() -> {
+    public void finish(StepGuard guard, Step awaitHealth, Step beforeEnd) throws IOException, InterruptedException {
+        boolean hasResumed = guard.attempt(() -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
+        boolean isRead = guard.attempt(() -> {
             awaitHealth.run();
             for (long ms = 0; ms < MAX_EXTENSION_MS && !history.hasEnoughSuccesses(); ms += POLL_MS) {
                 PlanTime.elapse(POLL_MS);
@@ -86,17 +82,6 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
         beforeEnd.run();
         if (hasResumed && isRead) {
             begin(Phase.END, "done");
-        }
-    }
-
-    private boolean attempt(Step step) throws InterruptedException {
-        try {
-            step.run();
-            return true;
-        } catch (IOException e) {
-            history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
-            progress.accept(String.valueOf(e.getMessage()));
-            return false;
         }
     }
 

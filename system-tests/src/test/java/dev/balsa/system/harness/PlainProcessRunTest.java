@@ -1,5 +1,6 @@
 package dev.balsa.system.harness;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -107,6 +108,27 @@ class PlainProcessRunTest {
             assertTrue(failure.getMessage().contains("node.id is set twice"), failure::line);
             assertTrue(failure.advice().contains("check-config"), failure::line);
         }
+    }
+
+    @Test
+    void aClusterThatDoesNotRecoverFromAFaultLeavesTheCauseInTheHistory() throws Exception {
+        Plan plan = PlanText.parse(List.of("balsa-plan 1", "duration 2000ms", "1 at 0ms for 1000ms rolling-restart all"));
+        Path history = HOME.resolve("stuck.jsonl");
+        Path config = HOME.resolve("stuck/broker-1/broker.properties");
+        var activity = new HistoryHeader.MinimumActivity(0, 1);
+        var options = new RunOptions("stuck", lab("stuck"), plan, Set.of(LoadKind.RAW), "", 2, 10, 1_000, activity);
+
+        new ChaosRun(options, line -> {
+                    if (line.startsWith("traffic")) {
+                        assertDoesNotThrow(() -> Files.writeString(config, "node.id=7\n", StandardOpenOption.APPEND));
+                    }
+                })
+                .run(history);
+
+        List<String> reasons = HistoryChecker.check(HistoryFile.open(history)).voidReasons();
+        assertTrue(reasons.getFirst().contains("node.id is set twice"), reasons::toString);
+        assertTrue(reasons.getFirst().contains("check-config"), reasons::toString);
+        assertTrue(reasons.getLast().startsWith("cluster health: "), reasons::toString);
     }
 
     private static LabSettings lab(String name) {
