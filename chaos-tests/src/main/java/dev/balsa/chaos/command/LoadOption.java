@@ -17,7 +17,7 @@ final class LoadOption {
             paramLabel = "NAME,...",
             split = ",",
             description =
-                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering, backups and queues).")
+                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering, backups, queues and bulk). The name default stands for those.")
     private List<String> names = new ArrayList<>();
 
     /** @throws CommandFailure if a workload name is unknown */
@@ -27,6 +27,10 @@ final class LoadOption {
         }
         Set<LoadKind> kinds = EnumSet.noneOf(LoadKind.class);
         for (String name : names) {
+            if (name.strip().equals("default")) {
+                kinds.addAll(LoadKind.all());
+                continue;
+            }
             kinds.add(LoadKind.ofText(name.strip())
                     .orElseThrow(() -> new CommandFailure(
                             ExitCode.USAGE,

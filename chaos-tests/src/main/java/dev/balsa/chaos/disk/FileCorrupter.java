@@ -14,8 +14,14 @@ import java.util.stream.Stream;
 public final class FileCorrupter {
     private final Path directory;
     private final SplittableRandom random;
+    private final boolean aimsAtLargeFiles;
 
-    public FileCorrupter(Path directory, long seed) {
+    /**
+     * @param aimsAtLargeFiles whether to choose files in proportion to their size, and to delete the index of every
+     *     other segment with a flipped bit, so that the broker must scan all of it
+     */
+    public FileCorrupter(Path directory, long seed, boolean aimsAtLargeFiles) {
+        this.aimsAtLargeFiles = aimsAtLargeFiles;
         this.directory = directory;
         this.random = new SplittableRandom(seed);
     }
@@ -25,7 +31,7 @@ public final class FileCorrupter {
         List<Path> files = files();
         List<String> done = new ArrayList<>();
         for (int i = 0; i < flips && !files.isEmpty(); i++) {
-            Path file = files.get(random.nextInt(files.size()));
+            Path file = pick(files);
             try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
                 long at = random.nextLong(open.length());
                 open.seek(at);
@@ -33,6 +39,10 @@ public final class FileCorrupter {
                 open.seek(at);
                 open.write(old ^ 1 << random.nextInt(8));
                 done.add(directory.relativize(file) + " at " + at);
+            }
+            String name = file.getFileName().toString();
+            if (aimsAtLargeFiles && name.endsWith(".log") && random.nextBoolean()) {
+                Files.deleteIfExists(file.resolveSibling(name.replace(".log", ".idx")));
             }
         }
         return done;
@@ -44,12 +54,26 @@ public final class FileCorrupter {
         if (files.isEmpty()) {
             return List.of();
         }
-        Path file = files.get(random.nextInt(files.size()));
+        Path file = pick(files);
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             long kept = Math.max(0, open.length() - sizeBytes);
             open.setLength(kept);
             return List.of(directory.relativize(file) + " to " + kept);
         }
+    }
+
+    private Path pick(List<Path> files) {
+        if (!aimsAtLargeFiles) {
+            return files.get(random.nextInt(files.size()));
+        }
+        long position = random.nextLong(files.stream().mapToLong(file -> file.toFile().length()).sum());
+        for (Path file : files) {
+            position -= file.toFile().length();
+            if (position < 0) {
+                return file;
+            }
+        }
+        return files.getLast();
     }
 
     /** Returns the segment and journal files, excluding files derived from them. */

@@ -20,7 +20,6 @@ record BrokerOptions(LabSettings settings, BrokerNetwork network, LabSecurity se
     private static final Map<String, String> COMMON = Map.of(
             "journal.file.bytes", "8MiB",
             "journal.files", "4",
-            "segment.bytes", "4MiB",
             "replica.copy.min.lag.bytes", "16KiB",
             "shutdown.timeout.ms", "3000");
 
@@ -35,6 +34,10 @@ record BrokerOptions(LabSettings settings, BrokerNetwork network, LabSecurity se
         add(all, Map.of("log.dir", data.toString()));
         add(all, mistake.options(id, controllers, network::endpoint, network::peerEndpoint));
         add(all, security.broker());
+        if (!settings.hasFullSegments()) {
+            // Segments then roll within a short run.
+            add(all, Map.of("segment.bytes", "4MiB"));
+        }
         if (settings.hasStore()) {
             // The URI of a directory ends with a slash, but the link is missing during an outage.
             String path = settings.storeLink().toUri().getRawPath().replaceFirst("/$", "");

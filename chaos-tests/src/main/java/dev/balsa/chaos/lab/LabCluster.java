@@ -205,6 +205,11 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
+    /** Whether a workload fills segments of the default size. */
+    public boolean hasFullSegments() {
+        return settings.hasFullSegments();
+    }
+
     /** Starts every broker that is not running. */
     public void start() throws IOException {
         for (BrokerHost host : hosts.values()) {

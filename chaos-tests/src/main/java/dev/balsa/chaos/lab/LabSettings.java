@@ -38,6 +38,9 @@ public record LabSettings(
 
     private static final long DISK_BYTES = 1L << 30;
 
+    /** Holds the bulk topic several times, since a rollback quarantines it. The image is sparse. */
+    private static final long BULK_DISK_BYTES = 8L << 30;
+
     public LabSettings {
         home = home.toAbsolutePath();
         loads = Set.copyOf(loads);
@@ -63,7 +66,8 @@ public record LabSettings(
 
     /** Adapts the brokers to the workloads and the seed of a run. */
     public LabSettings forRun(Set<LoadKind> runLoads, long runSeed) {
-        return new LabSettings(home, brokers, network, diskBytes, runLoads, runSeed, patches, isShortLived, isSecure);
+        long runDiskBytes = runLoads.contains(LoadKind.BULK) ? BULK_DISK_BYTES : diskBytes;
+        return new LabSettings(home, brokers, network, runDiskBytes, runLoads, runSeed, patches, isShortLived, isSecure);
     }
 
     /** Prepends a class directory to the brokers' class path. */
@@ -71,6 +75,10 @@ public record LabSettings(
         List<Path> all = new ArrayList<>(patches);
         all.add(classes.toAbsolutePath());
         return new LabSettings(home, brokers, network, diskBytes, loads, seed, all, isShortLived, isSecure);
+    }
+
+    boolean hasFullSegments() {
+        return loads.contains(LoadKind.BULK);
     }
 
     boolean hasStore() {

@@ -221,7 +221,7 @@ final class Injector implements Injection {
     }
 
     private FileCorrupter corrupter(int id, BrokerHost host) {
-        return new FileCorrupter(host.disk().data(), seed * 31 + id);
+        return new FileCorrupter(host.disk().data(), seed * 31 + id, /* aimsAtLargeFiles= */ cluster.hasFullSegments());
     }
 
     private List<Integer> others(List<Integer> ids) {

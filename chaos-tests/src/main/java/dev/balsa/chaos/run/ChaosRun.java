@@ -13,6 +13,7 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
+import dev.balsa.chaos.workload.BulkLoad;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.TieredTopics;
@@ -23,6 +24,7 @@ import dev.balsa.client.admin.ReplicaDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -131,29 +133,37 @@ public final class ChaosRun {
             Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load);
             // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
             if (phases.faults(nemesis, plan, shouldStop, cluster::awaitStarted)) {
-                phases.finish(guard, () -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
+                phases.finish(guard, () -> cluster.awaitHealth(healTimeout()), elections::poll);
             }
         }
+    }
+
+    /** The last fault may leave all of the bulk topic to be copied. */
+    private Duration healTimeout() {
+        return options.loads().contains(LoadKind.BULK) ? LabCluster.START_TIMEOUT : Phases.HEAL_TIMEOUT;
     }
 
     /** Creates the topics and returns the partition names by Raft group id. */
     private Map<Long, String> createTopics(LabCluster cluster) {
         Map<Long, String> names = new HashMap<>();
         names.put(0L, "@metadata");
-        names.putAll(createTopic(cluster, RunOptions.TOPIC, options.partitions()));
+        Map<String, String> configs =
+                options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
+        names.putAll(createTopic(cluster, RunOptions.TOPIC, options.partitions(), configs));
         if (!options.idlePartitions().isEmpty()) {
             names.putAll(createTopic(
-                    cluster, RunOptions.IDLE_TOPIC, options.idlePartitions().size()));
+                    cluster, RunOptions.IDLE_TOPIC, options.idlePartitions().size(), configs));
+        }
+        if (options.loads().contains(LoadKind.BULK)) {
+            names.putAll(createTopic(cluster, RunOptions.TOPIC + BulkLoad.SUFFIX, BulkLoad.PARTITIONS, Map.of()));
         }
         return names;
     }
 
-    private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions) {
+    private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions, Map<String, String> configs) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
         try (BalsaAdmin admin = cluster.admin(LabCluster.START_TIMEOUT.toMillis())) {
-            Map<String, String> configs =
-                    options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
             admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers), configs));
             for (int broker = 1; broker <= brokers; broker++) {
                 for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), topic)) {

@@ -53,6 +53,7 @@ public final class Load implements AutoCloseable {
     private final Set<LoadKind> kinds;
 
     private final BackupLoad backups;
+    private final BulkLoad bulk;
     private volatile boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
@@ -63,7 +64,7 @@ public final class Load implements AutoCloseable {
 
     /**
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
-     * @param shared names the history, the consumer group and an existing topic
+     * @param shared names the history, the consumer group and an existing topic; that of a {@link BulkLoad} must exist too
      * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses the same
      * @param sendsPerSecond rate of each sender
      */
@@ -79,6 +80,7 @@ public final class Load implements AutoCloseable {
         this.kafkaBootstrap = kafkaBootstrap;
         this.backups = new BackupLoad(shared, RealProcess::clockMs);
         this.context = kinds.contains(LoadKind.BACKUPS) ? backups.context() : shared;
+        this.bulk = new BulkLoad(shared.withTopic(shared.topic() + BulkLoad.SUFFIX, BulkLoad.PARTITIONS), bootstrap);
         this.kafkaProgress = new KafkaProgress(context.partitions());
         this.topics = new Topics(
                 context,
@@ -132,6 +134,7 @@ public final class Load implements AutoCloseable {
             }
             case BACKUPS -> backups(sendsPerSecond);
             case QUEUES -> queues(sendsPerSecond);
+            case BULK -> bulk(sendsPerSecond);
             case TIERING -> addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
             default -> {}
         }
@@ -149,6 +152,14 @@ public final class Load implements AutoCloseable {
             // Plain records between those of transactions.
             addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
         }
+    }
+
+    private void bulk(int sendsPerSecond) {
+        for (TopicPartition partition : bulk.context().partitions()) {
+            WorkloadContext target = bulk.context().withPartitions(List.of(partition));
+            sender(LoadKind.BULK, sendsPerSecond, process -> new Sender(process, target, bootstrap, STEADY));
+        }
+        other(LoadKind.BULK, 1, bulk::scanner);
     }
 
     private void backups(int sendsPerSecond) {
@@ -275,6 +286,9 @@ public final class Load implements AutoCloseable {
                 admin.createTopic(new NewTopic(context.registerTopic(), 1, 0));
             }
         }
+        if (kinds.contains(LoadKind.BULK)) {
+            bulk.fill();
+        }
         senders.forEach(ClientRunner::start);
         others.forEach(ClientRunner::start);
     }
@@ -358,6 +372,11 @@ public final class Load implements AutoCloseable {
         if (hasIdleTopic) {
             readAll(idle.partitions(), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
+        if (kinds.contains(LoadKind.BULK)) {
+            for (TopicPartition partition : bulk.context().partitions()) {
+                readAll(List.of(partition), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            }
+        }
         if (kinds.contains(LoadKind.COMPACTION)) {
             if (kinds.contains(LoadKind.MEMBERSHIP)) {
                 endDrains(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -379,6 +398,9 @@ public final class Load implements AutoCloseable {
             readCommitted(context, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             if (hasIdleTopic) {
                 readCommitted(idle, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            }
+            if (kinds.contains(LoadKind.BULK)) {
+                readCommitted(bulk.context(), TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
         }
     }

@@ -27,6 +27,7 @@ public enum LoadKind {
             "backups that race with transactions and are verified, restored and deleted, and outages of the store; not a default"),
     QUEUES(
             "queues with and without key order, consumed over raw gRPC, by the Java worker and by kafka-clients; not a default"),
+    BULK("a topic whose segments have the default size and are mostly full before the first fault; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -50,11 +51,11 @@ public enum LoadKind {
         return this == TIERING || this == BACKUPS;
     }
 
-    /** Whether it writes records that the history lists. A run without any is inconclusive. */
+    /** Whether it writes records to the main topic that the history lists. A run without any is inconclusive. */
     boolean writesRecords() {
         return switch (this) {
             case MIXED, RAW, STORM, IDLE, KAFKA, APPENDS, TIERING, BACKUPS, QUEUES, TRANSACTIONS -> true;
-            case MEMBERS, REGISTER, ADMIN, MEMBERSHIP, COMPACTION, MOVES -> false;
+            case MEMBERS, REGISTER, ADMIN, MEMBERSHIP, COMPACTION, MOVES, BULK -> false;
         };
     }
 
@@ -87,7 +88,7 @@ public enum LoadKind {
      * controllers and other topics as they are.
      */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES, BULK));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -9,15 +9,26 @@ import java.util.Arrays;
  * another.
  */
 public final class RecordValue {
-    private static final int PADDING_WORDS = 24;
+    static final int LARGE_BYTES = 16 << 10;
+
+    private static final int REGULAR_BYTES = 200;
 
     private RecordValue() {}
 
     public static byte[] encode(long number) {
-        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * (1 + PADDING_WORDS));
+        return encode(number, REGULAR_BYTES);
+    }
+
+    /** Returns a value of {@link #LARGE_BYTES}. */
+    static byte[] encodeLarge(long number) {
+        return encode(number, LARGE_BYTES);
+    }
+
+    private static byte[] encode(long number, int sizeBytes) {
+        ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
         bytes.putLong(number);
         long word = number;
-        for (int i = 0; i < PADDING_WORDS; i++) {
+        while (bytes.hasRemaining()) {
             // SplitMix64 makes the padding incompressible.
             word += 0x9E3779B97F4A7C15L;
             long mixed = (word ^ word >>> 30) * 0xBF58476D1CE4E5B9L;
@@ -28,10 +39,10 @@ public final class RecordValue {
 
     /** Returns the record's number, or {@link Response.Batch#FOREIGN} if the workload did not produce these bytes. */
     public static long decode(byte[] bytes) {
-        if (bytes.length < Long.BYTES) {
+        if (bytes.length != REGULAR_BYTES && bytes.length != LARGE_BYTES) {
             return Response.Batch.FOREIGN;
         }
         long number = ByteBuffer.wrap(bytes).getLong();
-        return Arrays.equals(bytes, encode(number)) ? number : Response.Batch.FOREIGN;
+        return Arrays.equals(bytes, encode(number, bytes.length)) ? number : Response.Batch.FOREIGN;
     }
 }

@@ -16,11 +16,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.function.LongFunction;
 
 /** Sends records to partitions round-robin, waiting for each response. */
 final class Sender implements Client {
     /** The producer's settings. */
-    record Style(AckLevel acks, boolean isIdempotent, int batch) {}
+    record Style(AckLevel acks, boolean isIdempotent, int batch, LongFunction<byte[]> encoding) {
+        Style(AckLevel acks, boolean isIdempotent, int batch) {
+            this(acks, isIdempotent, batch, RecordValue::encode);
+        }
+    }
 
     private final int process;
     private final WorkloadContext context;
@@ -28,6 +33,7 @@ final class Sender implements Client {
 
     private final BalsaProducer<byte[], byte[]> producer;
     private int turn;
+    private long writtenRecords;
     private boolean hasFatalError;
 
     Sender(int process, WorkloadContext context, Bootstrap bootstrap, Style style) {
@@ -50,7 +56,7 @@ final class Sender implements Client {
         for (long number : numbers) {
             try {
                 sent.add(producer.send(new ProducerRecord<>(
-                        partition.topic(), partition.partition(), null, RecordValue.encode(number))));
+                        partition.topic(), partition.partition(), null, style.encoding.apply(number))));
             } catch (BalsaException e) {
                 outcome.failed(e);
             }
@@ -66,8 +72,13 @@ final class Sender implements Client {
             }
         }
         outcome.record(operation);
+        writtenRecords += outcome.written.size();
         // A new producer has a new id, and there is no ordering guarantee across producers.
         hasFatalError = outcome.isFatal;
+    }
+
+    long writtenRecords() {
+        return writtenRecords;
     }
 
     @Override

@@ -12,6 +12,7 @@ class RecordValueTest {
     void roundTrips() {
         for (long number : new long[] {1, 2, 1L << 40, Long.MAX_VALUE}) {
             assertEquals(number, RecordValue.decode(RecordValue.encode(number)));
+            assertEquals(number, RecordValue.decode(RecordValue.encodeLarge(number)));
         }
     }
 
@@ -24,6 +25,9 @@ class RecordValueTest {
             assertEquals(Response.Batch.FOREIGN, RecordValue.decode(corrupted), "byte " + i);
         }
         assertEquals(Response.Batch.FOREIGN, RecordValue.decode(Arrays.copyOf(value, value.length - 1)));
+        byte[] large = RecordValue.encodeLarge(77);
+        large[large.length - 1] ^= 1;
+        assertEquals(Response.Batch.FOREIGN, RecordValue.decode(large));
         assertEquals(Response.Batch.FOREIGN, RecordValue.decode(new byte[3]));
     }
 }
