@@ -15,13 +15,13 @@ import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.ReceiveResponse;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -105,8 +105,8 @@ class QueueDeliveryTest {
                 produce("late-dead", RECORD);
                 int broker = 1 + round % 3;
                 try (var deadline = Context.current().withDeadlineAfter(200L * round, TimeUnit.MICROSECONDS, timer)) {
-                    var _ = deadline.call(() ->
-                            cluster.call(broker, ADMIN, redrive, "group: 'late'").errors());
+                    var _ = deadline.call(() -> cluster.call(broker, ADMIN, redrive, "group: 'late'")
+                            .errors());
                 }
             }
         }

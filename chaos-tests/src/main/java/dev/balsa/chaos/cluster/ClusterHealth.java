@@ -1,6 +1,7 @@
 package dev.balsa.chaos.cluster;
 
 import dev.balsa.client.BalsaException;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClusterDescription;
 import java.io.IOException;
@@ -8,11 +9,10 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import dev.balsa.client.TopicPartition;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Waits for a cluster of real brokers to become healthy. */
 public final class ClusterHealth {

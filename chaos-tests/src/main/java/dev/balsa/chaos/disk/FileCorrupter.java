@@ -66,7 +66,8 @@ public final class FileCorrupter {
         if (!aimsAtLargeFiles) {
             return files.get(random.nextInt(files.size()));
         }
-        long position = random.nextLong(files.stream().mapToLong(file -> file.toFile().length()).sum());
+        long position = random.nextLong(
+                files.stream().mapToLong(file -> file.toFile().length()).sum());
         for (Path file : files) {
             position -= file.toFile().length();
             if (position < 0) {

@@ -67,7 +67,8 @@ public record LabSettings(
     /** Adapts the brokers to the workloads and the seed of a run. */
     public LabSettings forRun(Set<LoadKind> runLoads, long runSeed) {
         long runDiskBytes = runLoads.contains(LoadKind.BULK) ? BULK_DISK_BYTES : diskBytes;
-        return new LabSettings(home, brokers, network, runDiskBytes, runLoads, runSeed, patches, isShortLived, isSecure);
+        return new LabSettings(
+                home, brokers, network, runDiskBytes, runLoads, runSeed, patches, isShortLived, isSecure);
     }
 
     /** Prepends a class directory to the brokers' class path. */

@@ -57,8 +57,8 @@ final class HealthMonitor implements AutoCloseable {
         for (List<Problem> problems = check(); !problems.isEmpty(); problems = check()) {
             cluster.checkBrokers();
             if (System.nanoTime() - deadlineNanos > 0) {
-                throw new IOException(
-                        "The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: " + String.join("; ", ClusterHealth.describe(problems)));
+                throw new IOException("The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: "
+                        + String.join("; ", ClusterHealth.describe(problems)));
             }
             for (Problem problem : problems) {
                 if (clearsQuarantine && isDivergence(problem)) {

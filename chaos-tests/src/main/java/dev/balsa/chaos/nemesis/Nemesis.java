@@ -165,9 +165,7 @@ public final class Nemesis implements AutoCloseable {
         for (Future<Boolean> one : running) {
             switch (one.state()) {
                 case SUCCESS -> injected += one.resultNow() ? 1 : 0;
-                case FAILED ->
-                    throw new IOException(
-                            "a fault could not be carried out", one.exceptionNow());
+                case FAILED -> throw new IOException("a fault could not be carried out", one.exceptionNow());
                 case RUNNING, CANCELLED -> {}
             }
         }

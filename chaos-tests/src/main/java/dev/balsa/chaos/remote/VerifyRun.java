@@ -116,28 +116,28 @@ public final class VerifyRun {
             admin.createTopic(new NewTopic(options.topic(), options.partitions(), Math.min(MAX_REPLICAS, alive)));
             StepGuard guard = new StepGuard(history, () -> ClusterHealth.findings(admin), progress);
             guard.attempt(() -> {
-            try (Load load = new Load(
-                    loads(admin, alive),
-                    new Bootstrap(endpoints(cluster), options.client()),
-                    "",
-                    WorkloadContext.of(history, options.topic(), options.partitions(), options.group()),
-                    List.of(),
-                    options.sendsPerSecond())) {
-                Phases phases = new Phases(history, load, progress);
-                phases.quiet(options.quietMs());
-                if (plan == null) {
-                    PlanTime.elapse(options.faultsMs());
-                } else {
-                    Nemesis nemesis =
-                            new Nemesis(api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
-                    phases.faults(nemesis, plan, () -> false, () -> {});
+                try (Load load = new Load(
+                        loads(admin, alive),
+                        new Bootstrap(endpoints(cluster), options.client()),
+                        "",
+                        WorkloadContext.of(history, options.topic(), options.partitions(), options.group()),
+                        List.of(),
+                        options.sendsPerSecond())) {
+                    Phases phases = new Phases(history, load, progress);
+                    phases.quiet(options.quietMs());
+                    if (plan == null) {
+                        PlanTime.elapse(options.faultsMs());
+                    } else {
+                        Nemesis nemesis = new Nemesis(
+                                api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
+                        phases.faults(nemesis, plan, () -> false, () -> {});
+                    }
+                    // The cluster has to be only as healthy as it was before the run.
+                    Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
+                            || (!cluster.isHealthy() && now.leaderless().isEmpty());
+                    phases.finish(guard, () -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
                 }
-                // The cluster has to be only as healthy as it was before the run.
-                Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
-                        || (!cluster.isHealthy() && now.leaderless().isEmpty());
-                phases.finish(guard, () -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
-            }
-});
+            });
             cleanUp.announce();
         }
     }

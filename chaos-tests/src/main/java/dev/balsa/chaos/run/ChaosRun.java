@@ -105,7 +105,8 @@ public final class ChaosRun {
                 : limits;
     }
 
-    private void run(LabCluster cluster, HistoryWriter history, StepGuard guard) throws IOException, InterruptedException {
+    private void run(LabCluster cluster, HistoryWriter history, StepGuard guard)
+            throws IOException, InterruptedException {
         String brokers = cluster.hosts().size() + " brokers, whose numbers of event loops are "
                 + cluster.hosts().stream()
                         .map(host -> BrokerCores.eventLoops(options.plan().seed(), host.id()))
@@ -160,7 +161,8 @@ public final class ChaosRun {
         return names;
     }
 
-    private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions, Map<String, String> configs) {
+    private Map<Long, String> createTopic(
+            LabCluster cluster, String topic, int partitions, Map<String, String> configs) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
         try (BalsaAdmin admin = cluster.admin(LabCluster.START_TIMEOUT.toMillis())) {

@@ -5,8 +5,8 @@ import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.client.TopicPartition;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The topic of {@link LoadKind#BULK}, on which repairs and copies take as long as in production. Its records are large,
@@ -18,11 +18,13 @@ public record BulkLoad(WorkloadContext context, Bootstrap bootstrap) {
 
     public static final int PARTITIONS = 2;
 
+    /** The time to write or read one partition. Only a hang should exceed it, not a slow machine. */
+    static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(5);
+
     /** A full segment, and an active one that is 90% full. */
     private static final long PARTITION_BYTES = Long.parseLong(TopicOption.SEGMENT_BYTES.defaultText()) * 19 / 10;
 
     private static final Sender.Style FILLING = new Sender.Style(AckLevel.ALL, true, 64, RecordValue::encodeLarge);
-    private static final Duration FILL_TIMEOUT = Duration.ofMinutes(5);
 
     /** Enough for all records, at the 500 that a poll returns. */
     private static final int POLLS_PER_SCAN = 100;
@@ -30,7 +32,7 @@ public record BulkLoad(WorkloadContext context, Bootstrap bootstrap) {
     /** Blocks until each partition has {@link #PARTITION_BYTES}. */
     void fill() throws IOException {
         for (TopicPartition partition : context.partitions()) {
-            long deadlineNanos = System.nanoTime() + FILL_TIMEOUT.toNanos();
+            long deadlineNanos = System.nanoTime() + TIMEOUT_NANOS;
             int process = context.processes().getAndIncrement();
             context.history().event(new HistoryEvent.Joined(process, LoadKind.BULK.text()));
             try (Sender sender = new Sender(process, context.withPartitions(List.of(partition)), bootstrap, FILLING)) {

@@ -374,7 +374,7 @@ public final class Load implements AutoCloseable {
         }
         if (kinds.contains(LoadKind.BULK)) {
             for (TopicPartition partition : bulk.context().partitions()) {
-                readAll(List.of(partition), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+                readAll(List.of(partition), System.nanoTime() + BulkLoad.TIMEOUT_NANOS);
             }
         }
         if (kinds.contains(LoadKind.COMPACTION)) {
@@ -400,7 +400,7 @@ public final class Load implements AutoCloseable {
                 readCommitted(idle, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
             if (kinds.contains(LoadKind.BULK)) {
-                readCommitted(bulk.context(), TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+                readCommitted(bulk.context(), BulkLoad.TIMEOUT_NANOS);
             }
         }
     }

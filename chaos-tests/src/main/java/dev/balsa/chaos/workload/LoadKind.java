@@ -88,7 +88,8 @@ public enum LoadKind {
      * controllers and other topics as they are.
      */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES, BULK));
+        return EnumSet.complementOf(
+                EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES, BULK));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -7,8 +7,8 @@ import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import java.util.Objects;
 import io.grpc.Status;
+import java.util.Objects;
 
 /**
  * A client's channel to one simulated broker that supports gRPC's generated stubs. A call of a blocking stub runs the

@@ -112,7 +112,8 @@ class PlainProcessRunTest {
 
     @Test
     void aClusterThatDoesNotRecoverFromAFaultLeavesTheCauseInTheHistory() throws Exception {
-        Plan plan = PlanText.parse(List.of("balsa-plan 1", "duration 2000ms", "1 at 0ms for 1000ms rolling-restart all"));
+        Plan plan =
+                PlanText.parse(List.of("balsa-plan 1", "duration 2000ms", "1 at 0ms for 1000ms rolling-restart all"));
         Path history = HOME.resolve("stuck.jsonl");
         Path config = HOME.resolve("stuck/broker-1/broker.properties");
         var activity = new HistoryHeader.MinimumActivity(0, 1);

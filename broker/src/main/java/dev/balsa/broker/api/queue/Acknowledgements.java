@@ -55,7 +55,8 @@ final class Acknowledgements {
     private volatile int lockMs;
 
     /** @param timeoutNanos returns the time for a call to a leader that starts now */
-    Acknowledgements(DeliveryDependencies shared, Access access, AcknowledgeRequest request, LongSupplier timeoutNanos) {
+    Acknowledgements(
+            DeliveryDependencies shared, Access access, AcknowledgeRequest request, LongSupplier timeoutNanos) {
         this.timeoutNanos = timeoutNanos;
         this.shared = shared;
         this.access = access;
@@ -167,14 +168,15 @@ final class Acknowledgements {
                 queue.id(), "", items.stream().map(Item::ack).toList());
         return orFail(
                 items,
-                shared.within(timeoutNanos.getAsLong(), replica.queues().share(share)).thenAccept(result -> {
-                    lockMs = result.lockMs();
-                    for (int i = 0; i < items.size(); i++) {
-                        Failure failure = result.ackFailures().get(i);
-                        results[items.get(i).index()] =
-                                failure == null ? AcknowledgeResult.getDefaultInstance() : failed(failure);
-                    }
-                }));
+                shared.within(timeoutNanos.getAsLong(), replica.queues().share(share))
+                        .thenAccept(result -> {
+                            lockMs = result.lockMs();
+                            for (int i = 0; i < items.size(); i++) {
+                                Failure failure = result.ackFailures().get(i);
+                                results[items.get(i).index()] =
+                                        failure == null ? AcknowledgeResult.getDefaultInstance() : failed(failure);
+                            }
+                        }));
     }
 
     private boolean allowsRenew() {

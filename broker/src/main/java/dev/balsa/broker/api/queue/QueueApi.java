@@ -14,8 +14,10 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeResponse;
+import dev.balsa.proto.v1.AcknowledgeResult;
 import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
@@ -25,8 +27,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import dev.balsa.common.error.ErrorReason;
-import dev.balsa.proto.v1.AcknowledgeResult;
 
 /** Delivers and acknowledges the records of queues, through any broker. Thread-safe and non-blocking. */
 public final class QueueApi {

@@ -202,11 +202,10 @@ public final class RedriveApi {
                             .run(acquired.getDeliveriesList(), endOffset, producer))
                     .thenCompose(hasAdvanced -> {
                         if (!hasAdvanced && held(partition) > 0) {
-                            return Futures.failed(
-                                    Failures.throttled("dead letters of " + name(partition)
-                    + " are locked by another redrive or consumer, or by a redrive that a broker failure has interrupted; try again"
-                    + " after the group's share.record.lock.duration.ms")
-                                            .withRetryAfterMs(LOCKED_RETRY_MS));
+                            return Futures.failed(Failures.throttled("dead letters of " + name(partition)
+                                            + " are locked by another redrive or consumer, or by a redrive that a broker failure has interrupted; try again"
+                                            + " after the group's share.record.lock.duration.ms")
+                                    .withRetryAfterMs(LOCKED_RETRY_MS));
                         }
                         return step(hasAdvanced
                                 && response.getRedriven() < maxRecords
