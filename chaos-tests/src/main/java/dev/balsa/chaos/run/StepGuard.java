@@ -36,8 +36,8 @@ public record StepGuard(HistoryRecorder history, Supplier<List<String>> health, 
             try {
                 record(failure);
             } catch (UncheckedIOException unwritable) {
-                unwritable.getCause().addSuppressed(failure);
-                throw unwritable.getCause();
+                unwritable.addSuppressed(failure);
+                throw new IOException(describe(unwritable), unwritable);
             }
             return false;
         }
