@@ -5,6 +5,7 @@ import dev.balsa.chaos.history.Request;
 import dev.balsa.client.TopicPartition;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 
 /**
  * The final read of the transactional workload. It reads each partition with read_committed up to its high watermark,
@@ -20,8 +21,13 @@ public final class FinalCommittedReader extends RawClient {
     private long position;
 
     public FinalCommittedReader(ClientProcess process, WorkloadContext context) {
+        this(process, context, context.partitions());
+    }
+
+    /** @param context its partitions are those whose offsets the transactions commit */
+    FinalCommittedReader(ClientProcess process, WorkloadContext context, List<TopicPartition> partitions) {
         super(process, context);
-        this.partitions = new ArrayDeque<>(context.partitions());
+        this.partitions = new ArrayDeque<>(partitions);
         TransactionLoad load = new TransactionLoad(context.group());
         this.groups = new ArrayDeque<>(load.ids());
         groups.add(load.kafkaId());

@@ -64,7 +64,7 @@ public final class Load implements AutoCloseable {
 
     /**
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
-     * @param shared names the history, the consumer group and an existing topic; that of a {@link BulkLoad} must exist too
+     * @param shared names the history, the consumer group and an existing topic; any bulk topic must exist too
      * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses the same
      * @param sendsPerSecond rate of each sender
      */
@@ -475,7 +475,8 @@ public final class Load implements AutoCloseable {
 
     /** @param timeoutNanos the limit for each partition and group */
     private void readCommitted(WorkloadContext topic, long timeoutNanos) throws IOException {
-        try (RealProcess<FinalCommittedReader> process = newProcess(host -> new FinalCommittedReader(host, topic))) {
+        try (RealProcess<FinalCommittedReader> process =
+                newProcess(host -> new FinalCommittedReader(host, context, topic.partitions()))) {
             FinalCommittedReader reader = process.client();
             while (!reader.isDone()) {
                 String subject = reader.subject();
