@@ -205,6 +205,11 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
+    /** Whether a workload fills segments of the default size. */
+    public boolean hasFullSegments() {
+        return settings.hasFullSegments();
+    }
+
     /** Starts every broker that is not running. */
     public void start() throws IOException {
         for (BrokerHost host : hosts.values()) {
@@ -273,6 +278,13 @@ public final class LabCluster implements AutoCloseable {
     public void awaitHealth(Duration timeout) throws IOException {
         try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
             ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()), this::checkBrokers);
+        }
+    }
+
+    /** See {@link ClusterHealth#findings(BalsaAdmin)}. */
+    public List<String> healthFindings() {
+        try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
+            return ClusterHealth.findings(admin);
         }
     }
 

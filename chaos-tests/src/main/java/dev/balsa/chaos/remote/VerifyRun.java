@@ -10,6 +10,7 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.run.Phases;
+import dev.balsa.chaos.run.StepGuard;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
@@ -52,8 +53,7 @@ public final class VerifyRun {
     /**
      * @param historyFile created or overwritten
      * @throws BalsaException if the cluster is unusable at the start
-     * @throws IOException if writing the history or injecting a fault fails; the history is then incomplete and the run
-     *     is void
+     * @throws IOException if the history cannot be written; any other failure ends it with the cause
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         try (BalsaAdmin admin = new BalsaAdmin(options.client())) {
@@ -114,27 +114,30 @@ public final class VerifyRun {
                 cluster.brokers().stream().filter(BrokerDescription::alive).count();
         try (CleanUp cleanUp = new CleanUp(admin, options.name(), progress)) {
             admin.createTopic(new NewTopic(options.topic(), options.partitions(), Math.min(MAX_REPLICAS, alive)));
-            try (Load load = new Load(
-                    loads(admin, alive),
-                    new Bootstrap(endpoints(cluster), options.client()),
-                    "",
-                    WorkloadContext.of(history, options.topic(), options.partitions(), options.group()),
-                    List.of(),
-                    options.sendsPerSecond())) {
-                Phases phases = new Phases(history, load, progress);
-                phases.quiet(options.quietMs());
-                if (plan == null) {
-                    PlanTime.elapse(options.faultsMs());
-                } else {
-                    Nemesis nemesis =
-                            new Nemesis(api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
-                    phases.faults(nemesis, plan, () -> false, () -> {});
+            StepGuard guard = new StepGuard(history, () -> ClusterHealth.findings(admin), progress);
+            guard.attempt(() -> {
+                try (Load load = new Load(
+                        loads(admin, alive),
+                        new Bootstrap(endpoints(cluster), options.client()),
+                        "",
+                        WorkloadContext.of(history, options.topic(), options.partitions(), options.group()),
+                        List.of(),
+                        options.sendsPerSecond())) {
+                    Phases phases = new Phases(history, load, progress);
+                    phases.quiet(options.quietMs());
+                    if (plan == null) {
+                        PlanTime.elapse(options.faultsMs());
+                    } else {
+                        Nemesis nemesis = new Nemesis(
+                                api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
+                        phases.faults(nemesis, plan, () -> false, () -> {});
+                    }
+                    // The cluster has to be only as healthy as it was before the run.
+                    Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
+                            || (!cluster.isHealthy() && now.leaderless().isEmpty());
+                    phases.finish(guard, () -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
                 }
-                // The cluster has to be only as healthy as it was before the run.
-                Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
-                        || (!cluster.isHealthy() && now.leaderless().isEmpty());
-                phases.finish(() -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
-            }
+            });
             cleanUp.announce();
         }
     }

@@ -13,6 +13,7 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
+import dev.balsa.chaos.workload.BulkLoad;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.TieredTopics;
@@ -23,9 +24,11 @@ import dev.balsa.client.admin.ReplicaDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -63,8 +66,10 @@ public final class ChaosRun {
     }
 
     /**
+     * Once the cluster's machines exist, any failure ends the history with its cause and makes it void.
+     *
      * @param historyFile the file to create or overwrite
-     * @throws IOException if the harness fails, which leaves a truncated, void history
+     * @throws IOException if the machines cannot be created or the history cannot be written
      */
     public void run(Path historyFile) throws IOException, InterruptedException {
         Path parent = historyFile.toAbsolutePath().getParent();
@@ -86,7 +91,9 @@ public final class ChaosRun {
                     options.lab().forRun(options.loads(), options.plan().seed()),
                     (broker, exitCode, isExpected) ->
                             history.event(new HistoryEvent.BrokerExited(broker, exitCode, isExpected)))) {
-                run(cluster, history);
+                StepGuard guard = new StepGuard(history, cluster::healthFindings, progress);
+                guard.attempt(() -> run(cluster, history, guard));
+                new StepGuard(history, List::of, progress).attempt(cluster::close);
             }
         }
     }
@@ -98,7 +105,8 @@ public final class ChaosRun {
                 : limits;
     }
 
-    private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
+    private void run(LabCluster cluster, HistoryWriter history, StepGuard guard)
+            throws IOException, InterruptedException {
         String brokers = cluster.hosts().size() + " brokers, whose numbers of event loops are "
                 + cluster.hosts().stream()
                         .map(host -> BrokerCores.eventLoops(options.plan().seed(), host.id()))
@@ -126,29 +134,38 @@ public final class ChaosRun {
             Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load);
             // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
             if (phases.faults(nemesis, plan, shouldStop, cluster::awaitStarted)) {
-                phases.finish(() -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
+                phases.finish(guard, () -> cluster.awaitHealth(healTimeout()), elections::poll);
             }
         }
+    }
+
+    /** The last fault may leave all of the bulk topic to be copied. */
+    private Duration healTimeout() {
+        return options.loads().contains(LoadKind.BULK) ? LabCluster.START_TIMEOUT : Phases.HEAL_TIMEOUT;
     }
 
     /** Creates the topics and returns the partition names by Raft group id. */
     private Map<Long, String> createTopics(LabCluster cluster) {
         Map<Long, String> names = new HashMap<>();
         names.put(0L, "@metadata");
-        names.putAll(createTopic(cluster, RunOptions.TOPIC, options.partitions()));
+        Map<String, String> configs =
+                options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
+        names.putAll(createTopic(cluster, RunOptions.TOPIC, options.partitions(), configs));
         if (!options.idlePartitions().isEmpty()) {
             names.putAll(createTopic(
-                    cluster, RunOptions.IDLE_TOPIC, options.idlePartitions().size()));
+                    cluster, RunOptions.IDLE_TOPIC, options.idlePartitions().size(), configs));
+        }
+        if (options.loads().contains(LoadKind.BULK)) {
+            names.putAll(createTopic(cluster, RunOptions.TOPIC + BulkLoad.SUFFIX, BulkLoad.PARTITIONS, Map.of()));
         }
         return names;
     }
 
-    private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions) {
+    private Map<Long, String> createTopic(
+            LabCluster cluster, String topic, int partitions, Map<String, String> configs) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
         try (BalsaAdmin admin = cluster.admin(LabCluster.START_TIMEOUT.toMillis())) {
-            Map<String, String> configs =
-                    options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
             admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers), configs));
             for (int broker = 1; broker <= brokers; broker++) {
                 for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), topic)) {

@@ -8,6 +8,7 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.Objects;
 
 /**
  * A client's channel to one simulated broker that supports gRPC's generated stubs. A call of a blocking stub runs the
@@ -38,8 +39,10 @@ final class BlockingChannel extends Channel {
         if (isBlocking && !isUnary) {
             throw new IllegalArgumentException("Use an asynchronous stub for " + method.getFullMethodName());
         }
-        ClientCall<Q, S> call = channel.newCall(
-                method, CallOptions.DEFAULT.withOption(SimulatedChannel.TIMEOUT_MS, isUnary ? TIMEOUT_MS : 0));
+        long timeoutMs =
+                Objects.requireNonNullElse(options.getOption(SimulatedChannel.TIMEOUT_MS), isUnary ? TIMEOUT_MS : 0);
+        ClientCall<Q, S> call =
+                channel.newCall(method, CallOptions.DEFAULT.withOption(SimulatedChannel.TIMEOUT_MS, timeoutMs));
         return isBlocking ? new BlockingCall<>(call) : call;
     }
 
