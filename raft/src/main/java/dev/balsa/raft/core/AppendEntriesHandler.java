@@ -74,8 +74,7 @@ final class AppendEntriesHandler {
         Entry atBase = entries.get((int) covered - 1);
         Check.that(
                 atBase.term() == log.base().term(),
-                "leader's entry conflicts with the committed log base",
-                atBase.index());
+                "the leader's entry {} has term {}, expected the committed term {}", atBase.index(), atBase.term(), log.base().term());
         return (int) covered;
     }
 

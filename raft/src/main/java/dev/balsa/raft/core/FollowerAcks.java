@@ -38,7 +38,7 @@ final class FollowerAcks {
     void checkTruncation(long index) {
         Check.that(
                 index > matchedIndex,
-                "cannot truncate entries that match the current leader's log",
+                "cannot truncate from index {}: the entries up to {} match the current leader's log",
                 index,
                 matchedIndex);
     }

@@ -77,7 +77,7 @@ final class GroupState {
         Check.that(
                 hardState.term() > 0
                         || recovered.lastIndex() == recovered.baseId().index(),
-                "log has entries but no hard state, so this replica could vote twice in a term; last index",
+                "log has entries up to index {} but no hard state, so this replica could vote twice in a term",
                 recovered.lastIndex());
         // The vote applies only to the hard state's term. Discard it if the log has a higher term.
         this.term = Math.max(hardState.term(), log.lastTerm());
@@ -155,7 +155,7 @@ final class GroupState {
     // ---- term and vote ------------------------------------------------------------------------------------------
 
     void adoptTerm(int newTerm, Effects out) {
-        Check.that(newTerm > term, "term must increase", newTerm, term);
+        Check.that(newTerm > term, "term must increase, but the new term is {} and the current term {}", newTerm, term);
         term = newTerm;
         votedFor = null;
         clearLeader();
@@ -168,7 +168,9 @@ final class GroupState {
 
     /** Records a vote. The response must be sent only after the write opened here is durable. */
     void vote(ReplicaId candidate, Effects out) {
-        Check.that(votedFor == null || votedFor.equals(candidate), "second vote in term", term);
+        if (votedFor != null && !votedFor.equals(candidate)) {
+            throw Check.violation("second vote in term {}: for {}, after a vote for {}", term, candidate, votedFor);
+        }
         if (candidate.equals(votedFor)) {
             // Duplicate request. The first write may still be in flight, so open an empty write that completes after
             // it.
@@ -197,7 +199,9 @@ final class GroupState {
 
     /** Records a valid message from the current term's leader. */
     void onLeaderContact(ReplicaId currentLeader) {
-        Check.that(leader == null || leader.equals(currentLeader), "second leader in term", term);
+        if (leader != null && !leader.equals(currentLeader)) {
+            throw Check.violation("second leader in term {}: {}, expected {}", term, currentLeader, leader);
+        }
         leader = currentLeader;
         leaderContactTick = tick;
         leaderSuspected = false;
@@ -348,7 +352,7 @@ final class GroupState {
     }
 
     void truncateFrom(long index, Effects out) {
-        Check.that(index > commitIndex, "cannot truncate committed entries", index, commitIndex);
+        Check.that(index > commitIndex, "cannot truncate from index {}: the entries up to {} are committed", index, commitIndex);
         acks.checkTruncation(index);
         log.truncateFrom(index);
         configurations.truncateFrom(index);
@@ -364,7 +368,7 @@ final class GroupState {
     void installSnapshot(SnapshotMetadata snapshot, long session, Effects out) {
         long index = snapshot.id().index();
         long keptIndex = Math.max(commitIndex, acks.matchedIndex());
-        Check.that(index > keptIndex, "snapshot index must exceed the committed or matched index", index, keptIndex);
+        Check.that(index > keptIndex, "snapshot has index {}, expected more than the committed or matched index {}", index, keptIndex);
         durability.truncateFrom(keptIndex + 1);
         log.resetTo(snapshot);
         configurations.truncateFrom(0);
@@ -394,7 +398,7 @@ final class GroupState {
     }
 
     void advanceCommit(long index, Effects out) {
-        Check.that(index <= log.lastIndex(), "commit beyond the end of the log", index, log.lastIndex());
+        Check.that(index <= log.lastIndex(), "commit index {} is beyond the last index {}", index, log.lastIndex());
         if (index > commitIndex) {
             commitIndex = index;
             out.commitAdvanced();

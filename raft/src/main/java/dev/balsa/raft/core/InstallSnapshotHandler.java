@@ -94,8 +94,7 @@ final class InstallSnapshotHandler {
         boolean isSame = log.termAt(id.index()) == id.term();
         Check.that(
                 isSame || id.index() > state.commitIndex(),
-                "leader's snapshot conflicts with a committed entry",
-                id.index());
+                "the leader's snapshot at index {} has term {}, expected the committed term {}", id.index(), id.term(), log.termAt(id.index()));
         return isSame;
     }
 }

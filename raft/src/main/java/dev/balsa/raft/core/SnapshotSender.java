@@ -56,22 +56,20 @@ final class SnapshotSender {
         EntryId id = chunk.metadata().id();
         Check.that(
                 id.index() <= state.commitIndex(),
-                "snapshot index exceeds the commit index",
+                "snapshot index {} exceeds the commit index {}",
                 id.index(),
                 state.commitIndex());
         Check.that(
                 state.log.termAt(id.index()) == id.term(),
-                "snapshot term does not match the log",
-                id.index(),
-                id.term());
+                "snapshot at index {} has term {}, expected the log's term {}", id.index(), id.term(), state.log.termAt(id.index()));
         Check.that(
-                chunk.position() == transfer.position(), "snapshot chunk has an unexpected position", chunk.position());
+                chunk.position() == transfer.position(), "snapshot chunk has position {}, expected {}", chunk.position(), transfer.position());
         Check.that(
                 transfer.snapshotIndex() == 0 || transfer.snapshotIndex() == id.index(),
-                "chunk belongs to a different snapshot",
+                "chunk belongs to the snapshot at index {}, expected index {}",
                 id.index(),
                 transfer.snapshotIndex());
-        Check.that(chunk.isLast() || chunk.bytes().length > 0, "non-final snapshot chunk is empty", chunk.position());
+        Check.that(chunk.isLast() || chunk.bytes().length > 0, "the snapshot chunk at position {} is empty, but not the last", chunk.position());
     }
 
     private void send(PeerProgress peer, SnapshotTransfer transfer, SnapshotChunk chunk, Effects out) {

@@ -37,7 +37,7 @@ public final class DurabilityTracker {
      * @param tick the current tick; a write's age counts from the first call
      */
     public void trackWrite(long seq, long upToIndex, long tick) {
-        Check.that(seq == lastSeq && seq > durableSeq, "not the newest write", seq, lastSeq);
+        Check.that(seq == lastSeq && seq > durableSeq, "write {} cannot be extended: the newest is {}, and those up to {} are durable", seq, lastSeq, durableSeq);
         if (size > 0 && seqs[position(size - 1)] == seq) {
             lastIndexes[position(size - 1)] = upToIndex;
             return;
@@ -67,7 +67,7 @@ public final class DurabilityTracker {
      * @return false if that was already known
      */
     public boolean onPersisted(long seq) {
-        Check.that(seq <= lastSeq, "storage completed a write that was never submitted", seq, lastSeq);
+        Check.that(seq <= lastSeq, "storage completed write {}, but the last one submitted is {}", seq, lastSeq);
         if (seq <= durableSeq) {
             return false;
         }

@@ -32,7 +32,7 @@ final class EntryWindow {
     }
 
     Entry get(long index) {
-        Check.that(contains(index), "entry is not in memory", index, firstIndex);
+        Check.that(contains(index), "entry {} is not in memory, which holds the entries {} to {}", index, firstIndex, firstIndex + size - 1);
         Entry entry = ring[position((int) (index - firstIndex))];
         if (entry == null) {
             throw new IllegalStateException("no entry at " + index);
@@ -42,7 +42,7 @@ final class EntryWindow {
 
     void append(Entry entry) {
         Check.that(
-                entry.index() == firstIndex + size, "entry index is not contiguous", entry.index(), firstIndex + size);
+                entry.index() == firstIndex + size, "entry index is not contiguous: found {}, expected {}", entry.index(), firstIndex + size);
         if (size == ring.length) {
             resize(ring.length * 2);
         }
@@ -52,7 +52,7 @@ final class EntryWindow {
 
     /** Removes this entry and all after it. */
     void truncateFrom(long index) {
-        Check.that(index >= firstIndex, "truncation before the window", index, firstIndex);
+        Check.that(index >= firstIndex, "cannot truncate from index {}: the first entry in memory is {}", index, firstIndex);
         while (firstIndex + size > index) {
             size--;
             ring[position(size)] = null;
@@ -61,7 +61,7 @@ final class EntryWindow {
     }
 
     void removeFirst() {
-        Check.that(size > 0, "no entry to remove");
+        Check.that(size > 0, "entry {} cannot be evicted: no entry is in memory", firstIndex);
         ring[head] = null;
         head = (head + 1) & (ring.length - 1);
         size--;

@@ -41,7 +41,7 @@ public final class LogView {
         this.storedIndex = Math.max(base.index(), recovered.storedIndex());
         this.unreadable = recovered.unreadable();
         for (EntryId boundary : recovered.terms()) {
-            Check.that(boundary.index() > base.index(), "term begins at or before the base", boundary.index());
+            Check.that(boundary.index() > base.index(), "term {} begins at index {}, expected after the base index {}", boundary.term(), boundary.index(), base.index());
             terms.append(boundary.index(), boundary.term());
         }
         List<Entry> tail = recovered.tail();
@@ -50,26 +50,26 @@ public final class LogView {
         for (Entry entry : tail) {
             Check.that(
                     entry.term() == termAt(entry.index()),
-                    "recovered entry conflicts with the term boundaries",
-                    entry.index(),
-                    entry.term());
+                    "recovered entry {} has term {}, expected term {}", entry.index(), entry.term(), termAt(entry.index()));
             window.append(entry);
             cachedBytes += entry.index() <= storedIndex ? entry.sizeBytes() : 0;
         }
         Check.that(
                 window.firstIndex() + window.size() == lastIndex + 1,
-                "recovered tail does not end at the last index",
-                lastIndex);
-        Check.that(storedIndex <= lastIndex, "stored beyond the end of the log", storedIndex, lastIndex);
+                "recovered tail ends at index {}, expected the last index {}", window.firstIndex() + window.size() - 1, lastIndex);
+        Check.that(storedIndex <= lastIndex, "stored index {} is beyond the last index {}", storedIndex, lastIndex);
         // The tail must include the entry at storedIndex, if there is one. See the class comment.
         UnreadableEntry placeholder = unreadable;
-        Check.that(
-                placeholder == null || placeholder.id().equals(new EntryId(storedIndex, termAt(storedIndex))),
-                "unreadable entry is not the last stored entry",
-                storedIndex);
+        if (placeholder != null) {
+            EntryId lastStored = new EntryId(storedIndex, termAt(storedIndex));
+            if (!placeholder.id().equals(lastStored)) {
+                throw Check.violation(
+                        "unreadable entry is {}, expected the last stored entry {}", placeholder.id(), lastStored);
+            }
+        }
         Check.that(
                 window.firstIndex() <= Math.max(storedIndex + (placeholder == null ? 0 : 1), base.index() + 1),
-                "tail begins after the newest stored entry",
+                "tail begins at index {}, after the newest stored entry {}",
                 window.firstIndex(),
                 storedIndex);
     }
@@ -112,7 +112,7 @@ public final class LogView {
         if (placeholder != null && placeholder.id().index() == lastIndex) {
             return placeholder;
         }
-        Check.that(lastIndex == snapshot.id().index(), "the last entry is not in memory", lastIndex);
+        Check.that(lastIndex == snapshot.id().index(), "the last entry {} is neither in memory nor the base {}", lastIndex, snapshot.id().index());
         return snapshot;
     }
 
@@ -123,7 +123,7 @@ public final class LogView {
 
     /** Term of the entry at an index from the base to the last one. */
     public int termAt(long index) {
-        Check.that(index <= lastIndex, "index after the end of the log", index, lastIndex);
+        Check.that(index <= lastIndex, "index {} is beyond the last index {}", index, lastIndex);
         return terms.termAt(index);
     }
 
@@ -144,7 +144,7 @@ public final class LogView {
     }
 
     public long firstIndexOfTermAt(long index) {
-        Check.that(index <= lastIndex, "index after the end of the log", index, lastIndex);
+        Check.that(index <= lastIndex, "index {} is beyond the last index {}", index, lastIndex);
         return terms.firstIndexOfTermAt(index);
     }
 
@@ -161,7 +161,7 @@ public final class LogView {
 
     /** Discards this entry and all later ones. Stored entries are committed and cannot be truncated. */
     public void truncateFrom(long index) {
-        Check.that(index > storedIndex && index <= lastIndex, "truncation outside of the tail", index, storedIndex);
+        Check.that(index > storedIndex && index <= lastIndex, "cannot truncate from index {}: expected an index from {} to {}", index, storedIndex + 1, lastIndex);
         window.truncateFrom(index);
         terms.truncateFrom(index);
         lastIndex = index - 1;
@@ -169,7 +169,7 @@ public final class LogView {
 
     /** Records that entries up to {@code index} are in segments, and evicts them down to {@code shareBytes}. */
     public void onStored(long index, long shareBytes) {
-        Check.that(index <= lastIndex, "stored beyond the end of the log", index, lastIndex);
+        Check.that(index <= lastIndex, "stored index {} is beyond the last index {}", index, lastIndex);
         for (long i = Math.max(storedIndex + 1, window.firstIndex()); i <= index; i++) {
             cachedBytes += window.get(i).sizeBytes();
         }
@@ -205,8 +205,7 @@ public final class LogView {
         EntryId id = newSnapshot.id();
         Check.that(
                 id.index() > base().index() && id.index() <= storedIndex,
-                "new log start is outside the stored range",
-                id.index());
+                "the new base has index {}, expected a stored index from {} to {}", id.index(), base().index() + 1, storedIndex);
         terms.startAfter(id, lastIndex);
         snapshot = newSnapshot;
     }
