@@ -147,6 +147,14 @@ public interface PartitionLog extends GroupLog {
     // Repair
 
     /**
+     * Lets the group start again after it has stopped: {@link #recovered} then returns the durable term, vote and
+     * entries, as after a restart of the broker. Also schedules a scrub of the log's files. Blocks.
+     *
+     * @return false, with no effect, until the group's last writes have been applied
+     */
+    boolean reopen() throws IOException;
+
+    /**
      * Corrupt ranges found by recovery, reads or scrubbing. They are never served. While any exists, the replica may
      * vote but should not lead.
      */

@@ -32,6 +32,9 @@ public final class FeatureLevel {
     /** SHARE entries, and share groups in the metadata log and in {@code __groups}. */
     public static final int QUEUES = 9;
 
+    /** The peer call {@code ReleaseReplica}, and logs whose initial configuration has a learner but no voter. */
+    public static final int REPLICA_REBUILD = 9;
+
     /** The highest level that this version supports; new clusters start at it. */
     public static final int LATEST = COMPRESSED_LINEAGES;
 

@@ -222,6 +222,11 @@ public final class PartitionReplica implements TransactionParticipant {
         return recovery;
     }
 
+    /** Whether a write of the producer state is in flight. */
+    public boolean isSaving() {
+        return saver.isSaving();
+    }
+
     ProducerStateSaver producerState() {
         return saver;
     }
@@ -520,7 +525,10 @@ public final class PartitionReplica implements TransactionParticipant {
     /** Asynchronously saves the producer state, fails pending requests and stops accepting new ones. */
     void stop() {
         group.execute(() -> {
-            saver.save();
+            // A halt may have interrupted a change of the state.
+            if (!leadership.isHalted()) {
+                saver.save();
+            }
             listener.onHalted("stopped");
         });
     }

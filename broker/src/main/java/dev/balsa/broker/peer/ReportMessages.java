@@ -42,6 +42,7 @@ final class ReportMessages {
                 .setScrubFailure(report.store().scrubFailure())
                 .putAllStoreOptions(report.store().options())
                 .setBackupOverdue(report.store().isBackupOverdue())
+                .addAllHalts(report.conditions().halts())
                 .setSlowness(report.conditions().slowness());
         report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
         report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
@@ -142,7 +143,8 @@ final class ReportMessages {
                 wire.hasCertificateRemainingMs()
                         ? OptionalLong.of(wire.getCertificateRemainingMs())
                         : OptionalLong.empty(),
-                wire.getSlowness());
+                wire.getSlowness(),
+                wire.getHaltsList());
     }
 
     private static BrokerReport.Replica decode(GetReportResponse.Replica wire) {

@@ -12,6 +12,7 @@ import dev.balsa.broker.http.metrics.ClusterMetrics;
 import dev.balsa.broker.http.metrics.ConditionMetrics;
 import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.GroupMetrics;
+import dev.balsa.broker.http.metrics.HaltMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
 import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
@@ -122,6 +123,7 @@ final class BrokerMonitoring {
                         replication.transport,
                         control.leaders,
                         control.session::isAlive),
+                new HaltMetrics(machines.halts),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
                 groups,
                 queues);

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -199,5 +200,12 @@ record BrokerStorage(
         } catch (IOException e) {
             LOG.warn("The state store also failed to open or close", e);
         }
+    }
+
+    /** Returns the permanent failure of the state database or the snapshot files, or null. */
+    @Nullable
+    String stateFailure() {
+        String failure = state.failure();
+        return failure == null ? snapshots.failure() : failure;
     }
 }

@@ -28,6 +28,7 @@ import dev.balsa.broker.peer.ControllerHandler;
 import dev.balsa.broker.peer.ControllerService;
 import dev.balsa.broker.peer.ForwardingChannels;
 import dev.balsa.broker.peer.MaintenanceClient;
+import dev.balsa.broker.peer.RebuildService;
 import dev.balsa.broker.peer.RecoveryService;
 import dev.balsa.broker.peer.RepairClient;
 import dev.balsa.broker.peer.RepairService;
@@ -131,7 +132,7 @@ final class ControlPlane {
                 repairs,
                 threads.repairs(),
                 clock,
-                storage.state()::failure,
+                storage::stateFailure,
                 context.fatal());
 
         BrokerPlatform platform = context.dependencies().platform();
@@ -160,6 +161,7 @@ final class ControlPlane {
                         () -> tls == null
                                 ? OptionalLong.empty()
                                 : OptionalLong.of(tls.remainingValidity().toMillis()),
+                        machines.halts::reports,
                         replication.host::probeLoops,
                         replication.host::wakeListeners),
                 clock);
@@ -235,7 +237,7 @@ final class ControlPlane {
                 clock);
 
         var localRecovery = new LocalRecovery(
-                storage.self(), replication.host, machines.replicas, node::fence, metadata, context.wallClock());
+                storage.self(), replication.host, machines.replicas, node::fence, metadata, context.wallClock(), machines.halts::groupsWithLogs);
         maintenancePeers = new MaintenanceClient(
                 identity,
                 localRecovery,
@@ -252,7 +254,10 @@ final class ControlPlane {
                 session::isReady,
                 clock);
 
+        var rebuilds = new RebuildService(identity, storage.self(), replication.host, peerChannels);
+        machines.halts.rebuildWith(rebuilds);
         peerServices = List.of(
+                rebuilds,
                 new RepairService(identity.clusterId(), storage.logs()),
                 new ControllerService(handler),
                 new ReportService(identity, inspector),

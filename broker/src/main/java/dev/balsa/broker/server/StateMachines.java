@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.BrokerReport;
+import dev.balsa.broker.cluster.replica.HaltRecovery;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.cluster.replica.RestoreProgress;
@@ -83,6 +84,7 @@ final class StateMachines {
     final TransactionCoordinators transactions;
     final BrokerLiveness liveness;
     final MetadataGroup controller;
+    final HaltRecovery halts;
     private final BrokerContext context;
     private final BrokerSettings settings;
     private final BrokerStorage storage;
@@ -147,6 +149,8 @@ final class StateMachines {
                 replication.host, transactionDependencies(settings.transactions(heapBytes, diskBytes)));
         liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), capacity);
         lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecycleDependencies()));
+        halts = lifecycle.halts();
+        replication.host.addHaltListener(halts::onHalted);
 
         // The controller starts last, so that no listener misses a metadata change.
         metadata.listen(topics);
@@ -305,6 +309,8 @@ final class StateMachines {
                 context.clock(),
                 context.threads().replicas(),
                 () -> caughtUp,
+                storage.state()::flush,
+                () -> storage.logs().failure() != null || storage.stateFailure() != null,
                 context.fatal());
     }
 

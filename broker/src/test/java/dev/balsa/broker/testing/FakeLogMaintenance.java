@@ -92,6 +92,11 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
+    public boolean reopen() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public boolean refreshRecovered() {
         throw new UnsupportedOperationException();
     }

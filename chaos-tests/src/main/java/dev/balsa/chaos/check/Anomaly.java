@@ -49,7 +49,7 @@ public enum Anomaly {
     TWO_LEADERS("two-leaders", "a term has one leader"),
     FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),
     UNREPORTED_LOSS("unreported-loss", "cluster health reports every loss caused by a rollback that had no witness"),
-    UNEXPECTED_EXIT("unexpected-exit", "a broker exits only when the harness or a fault stops it"),
+    UNEXPECTED_EXIT("unexpected-exit", "a broker exits or a replica halts only because of the harness or a fault"),
     SLOW_RECOVERY("slow-recovery", "every partition acknowledges again soon after all faults are healed");
 
     private final String text;

@@ -106,6 +106,7 @@ final class HistoryIndex {
                     HistoryEvent.Gained _,
                     HistoryEvent.Revoked _,
                     HistoryEvent.BrokerExited _,
+                    HistoryEvent.ReplicaHalted _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.KeysChecked _,
                     HistoryEvent.BackupChecked _,

@@ -32,6 +32,8 @@ public enum Invariant implements Counter {
     EXPIRING_TRANSACTIONS,
     SHUTDOWN,
     REPAIR,
+    NO_HALT,
+    HALT_RECOVERY,
     HUNG_STORE,
     VERIFICATION,
     SCRUB,

@@ -149,6 +149,9 @@ public sealed interface HistoryEvent {
             @SerializedName("expected") @IfAbsent("false") boolean isExpected)
             implements HistoryEvent {}
 
+    /** A broker logged that one of its replicas has halted. */
+    record ReplicaHalted(int broker, @SerializedName("k") String partition, String reason) implements HistoryEvent {}
+
     /** A client of this workload started. A workload that makes no progress voids the run. */
     record Joined(@SerializedName("p") int process, String load) implements HistoryEvent {}
 

@@ -42,6 +42,7 @@ final class HistoryJson {
             Map.entry("phase", HistoryEvent.PhaseBegan.class),
             Map.entry("drained", HistoryEvent.Drained.class),
             Map.entry("expiry", HistoryEvent.Expiry.class),
+            Map.entry("halt", HistoryEvent.ReplicaHalted.class),
             Map.entry("exit", HistoryEvent.BrokerExited.class),
             Map.entry("join", HistoryEvent.Joined.class),
             Map.entry("health", HistoryEvent.HealthChecked.class),

@@ -20,13 +20,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tails the server logs and records leader elections in the history, a few milliseconds late. Every election that can
+ * Tails the server logs and records elections and halts in the history, a few milliseconds late. Every election that can
  * have had an effect is found: if a leader is killed before logging its role, either its followers log it on receiving
- * its first entry, or no replica learned of it. Raft groups without a partition name are ignored.
+ * its first entry, or no replica learned of it. Elections in Raft groups without a partition name are ignored.
  */
 public final class ElectionWatch implements AutoCloseable {
     private static final Pattern ROLE = Pattern.compile(
             " g(\\d+) replica (\\d+)/\\S+ is (LEADER|FOLLOWER) in term (\\d+), leader (?:null|(\\d+)/)");
+    private static final Pattern HALT = Pattern.compile(" g\\d+ replica (\\d+)/\\S+ of (\\S+) has halted: (.*)");
     private static final long POLL_INTERVAL_MS = 50;
     private static final int CHUNK_BYTES = 1 << 20;
 
@@ -92,6 +93,10 @@ public final class ElectionWatch implements AutoCloseable {
     }
 
     private void parseLine(String line) {
+        Matcher halt = HALT.matcher(line);
+        if (halt.find()) {
+            history.event(new HistoryEvent.ReplicaHalted(Integer.parseInt(halt.group(1)), halt.group(2), halt.group(3)));
+        }
         Matcher role = ROLE.matcher(line);
         if (!role.find()) {
             return;

@@ -73,6 +73,8 @@ public enum FaultKind {
     WIPE_WHILE_LAGGING(Scope.SIMULATED),
     /** Recovers a copy of the target's disk by force on another machine, then lets it reach the cluster. */
     STRAY_COPY(Scope.SIMULATED),
+    /** Halts a few of the target's replicas, until they have recovered by themselves. */
+    HALT(Scope.SIMULATED, Parameter.PERSISTENT),
     /** The object store fails every call. With real processes it does so for all brokers, whatever the target. */
     STORE_OUTAGE(Scope.STORE),
     /** Work on the object store takes up to this long. */

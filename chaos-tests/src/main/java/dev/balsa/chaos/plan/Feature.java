@@ -65,7 +65,9 @@ public enum Feature {
     /** Objects are lost or hidden. Only with tiering or backups. */
     OBJECT_LOSS(0.4),
     /** Only with tiering or backups. */
-    STORE_FORK(0.45);
+    STORE_FORK(0.45),
+    /** Replicas halt, and are reopened or rebuilt. */
+    HALTS(0.25);
 
     private final double probability;
 

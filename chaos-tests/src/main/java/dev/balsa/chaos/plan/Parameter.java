@@ -26,7 +26,9 @@ public enum Parameter {
     /** Whether the broker restarts with the wrong clock; at the plan's time 0, it has it from its first start. */
     AT_BOOT("boot", "running"),
     /** Whether healing corrects the clock, or it stays wrong until the run ends. */
-    CORRECTED("corrected", "kept");
+    CORRECTED("corrected", "kept"),
+    /** Whether a replica halts whenever it runs with its present log, or only once. */
+    PERSISTENT("persistent", "transient");
 
     private final int min;
     private final int max;

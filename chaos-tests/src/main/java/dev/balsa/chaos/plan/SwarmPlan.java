@@ -78,6 +78,11 @@ public final class SwarmPlan {
                             durationMs / 5 + anyTimeMs(), random.chance(0.7) ? FaultKind.BIT_FLIP : FaultKind.TRUNCATE);
                 }
             }
+            case HALTS -> {
+                for (int left = random.between(1, 3); left > 0; left--) {
+                    add(anyTimeMs(), 0, Fault.of(FaultKind.HALT, random.chance(0.4) ? 1 : 0), generator.single());
+                }
+            }
             case STORE_HANGS ->
                 addStoreFault(FaultKind.STORE_HANG, random.chance(0.6) ? new Target.All() : generator.single());
             case OBJECT_CORRUPTION -> addStoreFault(FaultKind.OBJECT_CORRUPTION, new Target.All());

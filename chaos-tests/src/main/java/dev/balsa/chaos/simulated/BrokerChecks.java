@@ -11,6 +11,8 @@ record BrokerChecks(SimulatedCluster cluster) implements Workload {
     @Override
     public void check() {
         cluster.machines().forEach(SimulatedMachine::checkQuarantine);
+        // Each machine checks it after every event.
+        cluster.world().coverage().count(Invariant.NO_HALT);
         checkSecurityImages();
     }
 

@@ -181,6 +181,7 @@ final class SimulatedInjector {
             case RESTART -> restart(brokers, planned.durationMs(), healed);
             case ROLLING_RESTART -> restartInTurn(brokers, healed);
             case BIT_FLIP, TRUNCATE -> corruption.run(planned, machine(brokers.getFirst()), healed);
+            case HALT -> new HaltFault(world, machines, supervisor, machine(brokers.getFirst())).run(planned, healed);
             case STORE_HANG -> HungStoreProbe.run(context, planned.durationMs(), inject(planned, brokers), healed);
             case OBJECT_CORRUPTION, OBJECT_LOSS, OBJECT_HIDING, STORE_FORK -> objectFaults.run(planned, healed);
             default -> {

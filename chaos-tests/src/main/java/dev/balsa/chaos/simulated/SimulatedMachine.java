@@ -22,6 +22,7 @@ import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
+import dev.balsa.raft.runtime.Halt;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -126,6 +127,8 @@ final class SimulatedMachine {
     private boolean wasFilledAfterPowerCut;
 
     private @Nullable String fatal;
+    private ReplicaHalts halts = new ReplicaHalts();
+    private boolean mayHalt;
 
     /** Set from the moment at which the process handles SIGTERM. */
     private @Nullable SimulatedShutdown shutdown;
@@ -395,6 +398,7 @@ final class SimulatedMachine {
         starts++;
         operationsAtStart = disk.operations();
         fatal = null;
+        halts = new ReplicaHalts();
         isJournalDue = false;
         isJournalIdle = false;
         SimulatedProcess[] made = new SimulatedProcess[1];
@@ -408,7 +412,7 @@ final class SimulatedMachine {
     private void open(SimulatedProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
         SimulatedPlatform runsOn =
-                new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener);
+                new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener, halts::onHalted);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
@@ -494,6 +498,12 @@ final class SimulatedMachine {
             return;
         }
         String reason = fatal;
+        Halt halt = halts.unexplained();
+        if (halt != null && reason == null && !mayHalt) {
+            GroupDescriptor replica = halt.log().descriptor();
+            throw Invariant.NO_HALT.violation("The replica of " + replica.topic() + "-" + replica.partition()
+                    + " on broker " + id + " halted: " + halt.reason());
+        }
         if (reason != null && process == self) {
             end(self);
             disk = disk.afterKill();
@@ -531,12 +541,14 @@ final class SimulatedMachine {
         if (loops == null) {
             return;
         }
+        halts.strike(loops);
         // Each iteration handles a bounded number of events; the rest run at the same simulated time.
         for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
             if (iterations == MAX_ITERATIONS) {
                 throw Invariant.LIVENESS.violation("the event loop of broker " + id + " never becomes idle");
             }
         }
+        halts.watch(loops);
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
             scheduleJournalWrite(self);
@@ -711,6 +723,16 @@ final class SimulatedMachine {
         }
     }
 
+    /** Returns the halts of the latest process. */
+    ReplicaHalts halts() {
+        return halts;
+    }
+
+    /** Lets replicas halt for reasons other than an injected halt, without failing the run. */
+    void expectHalts() {
+        mayHalt = true;
+    }
+
     /** Allows a quarantine until the next {@link #wipe}. */
     void expectQuarantine() {
         checkQuarantine();
@@ -810,6 +832,7 @@ final class SimulatedMachine {
     /** Makes fsync a no-op. This is a negative control: durability guarantees no longer hold. */
     void lieAboutSyncs() {
         disk.ignoreForce();
+        mayHalt = true;
         mayBeRolledBack = true;
     }
 }

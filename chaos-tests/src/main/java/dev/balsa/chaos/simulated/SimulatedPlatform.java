@@ -13,6 +13,7 @@ import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.Halt;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final Randomness random;
     private final @Nullable FaultyStore store;
     private final SimulatedMachine.ElectionListener elections;
+    private final Consumer<Halt> halts;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
@@ -65,7 +68,9 @@ final class SimulatedPlatform implements BrokerPlatform {
             StateStores state,
             Randomness random,
             @Nullable FaultyStore store,
-            SimulatedMachine.ElectionListener elections) {
+            SimulatedMachine.ElectionListener elections,
+            Consumer<Halt> halts) {
+        this.halts = halts;
         this.store = store;
         this.elections = elections;
         this.world = world;
@@ -159,6 +164,7 @@ final class SimulatedPlatform implements BrokerPlatform {
                 dependencies.failures(),
                 dependencies.throttle());
         MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), filtered);
+        made.addHaltListener(halts);
         loops = made;
         return made;
     }

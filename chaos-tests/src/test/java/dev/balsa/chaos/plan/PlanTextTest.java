@@ -62,6 +62,7 @@ class PlanTextTest {
             "42 at 30ms for 10ms metadata-cut one(1)",
             "43 at 30ms for 10ms controller-cut one(1)",
             "44 at 30ms for 10ms stray-copy one(1)",
+            "75 at 30ms for 10ms halt(persistent) one(1)",
             "45 at 30ms for 10ms store-outage all",
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",

@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.server.Node;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,6 +120,31 @@ public final class ScriptedBroker {
     /** Sets how far the wall clock is ahead, at once and for later starts. Negative if it is behind. */
     public void setClockError(Duration error) {
         machine.setClockError(error.toMillis());
+    }
+
+    /** Makes the replica of a partition such as {@code orders-0} halt this many times, or until it is rebuilt. */
+    public void halt(String partition, int times) {
+        machine.halts().inject(replica(partition), times, () -> {});
+    }
+
+    /** Halts the replica until the broker discards it, and ends the process at this disk operation from then. */
+    public void crashInRebuild(String partition, int operation) {
+        machine.halts().inject(replica(partition), Integer.MAX_VALUE, () -> machine.crashAt(operation, () -> {}));
+        cluster.await("broker " + id() + " has crashed", () -> !isRunning());
+    }
+
+    /** Lets replicas halt by themselves, which otherwise fails the test. */
+    public void expectHalts() {
+        machine.expectHalts();
+    }
+
+    /** Returns the replica of a partition such as {@code orders-0}, for inspection only. Fails if it is not running. */
+    public RaftGroup replica(String partition) {
+        return machine.runningReplicas().stream()
+                .filter(replica -> partition.equals(replica.log().descriptor().topic() + "-"
+                        + replica.log().descriptor().partition()))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("Broker " + id() + " runs no replica of " + partition));
     }
 
     // ---- the disk ----

@@ -1,22 +1,19 @@
 package dev.balsa.log.recovery;
 
 import dev.balsa.log.CorruptRange;
-import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.journal.JournalRecovery;
 import dev.balsa.log.replica.CheckpointedLog;
 import dev.balsa.log.replica.EntryTail;
+import dev.balsa.log.replica.RecoveredLogs;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
-import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
-import dev.balsa.raft.log.UnreadableEntry;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -191,46 +188,8 @@ public final class GroupReplay {
             log.endReplay();
         }
         LogPrefix prefix = log == null ? resetPrefix() : log.prefix();
-        long baseIndex = prefix.previous().index();
-        List<Entry> unstored = tail.all();
-        List<EntryId> terms = log == null ? new ArrayList<>() : new ArrayList<>(log.terms());
-        List<ConfigurationAt> configurations = log == null ? new ArrayList<>() : new ArrayList<>(log.configurations());
-        for (Entry entry : unstored) {
-            if (terms.isEmpty() || terms.getLast().term() != entry.term()) {
-                terms.add(entry.id());
-            }
-            var configuration = entry.configuration();
-            if (configuration != null) {
-                configurations.add(new ConfigurationAt(entry.index(), configuration));
-            }
-        }
-        // Include the newest stored entry: the core needs its last entry in memory even if it truncates the whole tail.
-        List<Entry> last = new ArrayList<>();
-        @Nullable UnreadableEntry unreadable = null;
-        long storedIndex = storedIndex();
-        if (log != null && storedIndex > baseIndex) {
-            try {
-                if (log.entryHeader(storedIndex).lengthBytes() > Entry.MAX_RESIDENT_BYTES) {
-                    unreadable = log.end().prefix().toUnreadableEntry();
-                } else {
-                    last.addAll(log.readFromIndex(storedIndex, 1));
-                }
-            } catch (CorruptEntryException corrupt) {
-                // The entry, or one on the way to it, is corrupt. Peers will repair it, so do not fail the startup.
-                unreadable = log.end().prefix().toUnreadableEntry();
-            }
-        }
-        last.addAll(unstored);
-        return new RecoveredLog(
-                hardState,
-                prefix.toSnapshotMetadata(descriptor.initialConfiguration()),
-                List.copyOf(terms),
-                List.copyOf(configurations),
-                List.copyOf(last),
-                Math.max(lastIndex, baseIndex),
-                storedIndex,
-                Math.max(commitHint, storedIndex),
-                unreadable);
+        return RecoveredLogs.of(
+                hardState, prefix.toSnapshotMetadata(descriptor.initialConfiguration()), log, tail.all(), commitHint);
     }
 
     public GroupDescriptor descriptor() {

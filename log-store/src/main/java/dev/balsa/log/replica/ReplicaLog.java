@@ -51,6 +51,9 @@ public final class ReplicaLog implements PartitionLog {
 
         List<CorruptRange> repair(ReplicaLog group, List<Entry> entries) throws IOException;
 
+        /** Runs {@link SegmentState#reopen} on the background thread, and waits for its result. */
+        boolean reopen(ReplicaLog group) throws IOException;
+
         /** The disk state shared by all groups of this priority. */
         DiskState disk(SpacePriority priority);
 
@@ -211,6 +214,11 @@ public final class ReplicaLog implements PartitionLog {
                 storedIndex,
                 segments.end().prefix().toUnreadableEntry());
         return true;
+    }
+
+    @Override
+    public boolean reopen() throws IOException {
+        return host.reopen(this);
     }
 
     @Override

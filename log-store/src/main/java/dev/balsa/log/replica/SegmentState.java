@@ -84,6 +84,22 @@ public final class SegmentState {
         return hasUnconfirmedCopy;
     }
 
+    /** Implements {@link ReplicaLog#reopen}. The group has stopped, so no other thread changes the log. */
+    public boolean reopen() throws IOException {
+        if (log.durableWrites() < log.submittedWrites() || log.pendingReset() != null) {
+            return false;
+        }
+        RecoveredLog recovered = RecoveredLogs.of(
+                log.journalState().hardState(), log.snapshotMetadata(), log.segments, log.tail.all(), log.committed);
+        // Reports wait for the group's first write, as after a restart.
+        log.listener = null;
+        reportedIndex = recovered.storedIndex();
+        reportedStartIndex = recovered.baseId().index();
+        log.recovered = recovered;
+        log.host.requestScrub(log);
+        return true;
+    }
+
     /** Switches to new segments that start after the snapshot. */
     void onSegmentsReset(LogPrefix snapshot, SegmentedLog newSegments) {
         log.releasedOffset = 0;

@@ -470,6 +470,20 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         }
 
         @Override
+        public boolean reopen(ReplicaLog group) throws IOException {
+            CompletableFuture<Boolean> done = new CompletableFuture<>();
+            background.execute(() -> {
+                try {
+                    done.complete(group.segmentState().reopen());
+                } catch (IOException | RuntimeException e) {
+                    done.completeExceptionally(e);
+                }
+            });
+            wakeBackground();
+            return await(done);
+        }
+
+        @Override
         public List<CorruptRange> repair(ReplicaLog group, List<Entry> entries) throws IOException {
             CompletableFuture<List<CorruptRange>> done = new CompletableFuture<>();
             background.execute(() -> {

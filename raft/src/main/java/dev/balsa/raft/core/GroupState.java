@@ -127,7 +127,7 @@ final class GroupState {
 
     /** Whether this replica has yet to receive its group's configuration, and may have been a member before. */
     boolean isUninitialized() {
-        return configuration().equals(Configuration.EMPTY) && !settings.isInitialVoter();
+        return configuration().voters().isEmpty() && !settings.isInitialVoter();
     }
 
     /**

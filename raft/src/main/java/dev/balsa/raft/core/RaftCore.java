@@ -517,6 +517,13 @@ public final class RaftCore {
         return index <= state.commitIndex() && index >= state.log.base().index() && state.log.termAt(index) == term;
     }
 
+    /** The last entry that this replica knows to be committed, or the log's base. */
+    public EntryId lastCommitted() {
+        EntryId base = state.log.base();
+        long index = Math.min(state.commitIndex(), state.log.lastIndex());
+        return index <= base.index() ? base : new EntryId(index, state.log.termAt(index));
+    }
+
     public long durableIndex() {
         return state.durability.durableIndex();
     }

@@ -11,7 +11,8 @@ import java.util.UUID;
  * @param topic the topic name, for display and directory names; internal topics start with {@code __}
  * @param topicId distinguishes topics re-created under the same name
  * @param self this replica
- * @param initialConfiguration the group's first configuration, or {@link Configuration#EMPTY} for a replica added later
+ * @param initialConfiguration the group's first configuration, or one without voters for a replica that is added
+ *     later or rebuilt
  */
 public record GroupDescriptor(
         RaftGroupId group,

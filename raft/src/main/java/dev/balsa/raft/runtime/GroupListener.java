@@ -79,6 +79,6 @@ public interface GroupListener {
         return true;
     }
 
-    /** The replica has halted permanently. */
+    /** The replica has halted. If it is started again, it gets a new listener. */
     void onHalted(String reason);
 }

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -70,6 +71,7 @@ final class GroupLoop {
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
+    private final List<Consumer<Halt>> haltListeners = new CopyOnWriteArrayList<>();
     private final Map<Integer, Long> replicaLag = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
@@ -183,6 +185,14 @@ final class GroupLoop {
     void onJournalFailed(String cause) {
         execute(() -> onStoreFailed(cause));
         dependencies.failures().onHostFailed(cause);
+    }
+
+    void addHaltListener(Consumer<Halt> listener) {
+        haltListeners.add(listener);
+    }
+
+    void onHalted(Halt halt) {
+        haltListeners.forEach(listener -> listener.accept(halt));
     }
 
     void countElections(ElectionCounts added) {

@@ -16,6 +16,7 @@ import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
@@ -63,6 +64,9 @@ final class HostedGroup implements RaftGroup {
     private boolean isDirty;
     private boolean isHalted;
     private @Nullable String haltReason;
+    /** The cause given to {@link #fail}, which the core would report as a failure of the storage. */
+    private @Nullable String failure;
+
     private boolean wasLeader;
     private boolean isStopping;
     private boolean isQuiescent;
@@ -128,12 +132,12 @@ final class HostedGroup implements RaftGroup {
         proposals.forEach(proposal -> diskMonitor.pollIfLarge(proposal.sizeBytes()));
         try {
             ticks.step(new Input.Propose(token, proposals), effects);
-        } catch (GuardedEntryFactory.EntryCreationException failure) {
+        } catch (GuardedEntryFactory.EntryCreationException e) {
             // Nothing was appended. Halting would let one bad batch stop each new leader in turn.
             LOG.log(
                     Level.ERROR,
                     () -> id + " failed to create entries for a proposal; rejecting it",
-                    failure.getCause());
+                    e.getCause());
             reject(token);
             return;
         } catch (RuntimeException bug) {
@@ -206,6 +210,11 @@ final class HostedGroup implements RaftGroup {
     public RaftStatus status() {
         catchUp();
         return core.status();
+    }
+
+    @Override
+    public boolean hasCommitted(EntryId entry) {
+        return entry.index() < core.base().id().index() || core.isCommitted(entry.index(), entry.term());
     }
 
     @Override
@@ -525,7 +534,7 @@ final class HostedGroup implements RaftGroup {
                     callListener(application -> application.onDurable(durableIndex));
                 case ListenerEvent.CommittedTo(long index) -> delivery.advanceTo(index);
                 case ListenerEvent.RoleChanged(RaftStatus status) -> deliverRoleChange(status);
-                case ListenerEvent.Halted(String reason) -> halt(reason);
+                case ListenerEvent.Halted(String reason) -> halt(failure == null ? reason : failure);
             }
         }
         if (calls.hasAppendedChanges()) {
@@ -560,13 +569,16 @@ final class HostedGroup implements RaftGroup {
 
     /** Halts this replica because of a failure that the core did not detect itself. */
     void fail(String reason, Throwable cause) {
-        LOG.log(Level.ERROR, () -> id + " replica " + self + " is halting: " + reason, cause);
+        LOG.log(Level.ERROR, () -> describe() + " is halting: " + reason, cause);
         if (!isRunning()) {
             return;
         }
         // Discard the failed step's effects, which may be incomplete.
         effects.clear();
         events.onEffectsCleared();
+        if (core.role() != Role.HALTED) {
+            failure = reason + ": " + cause;
+        }
         try {
             ticks.step(new Input.PersistFailed(reason + ": " + cause), effects);
             events.observe();
@@ -609,10 +621,15 @@ final class HostedGroup implements RaftGroup {
         if (haltReason == null) {
             haltReason = reason;
             monitor.onHalted();
-            LOG.log(Level.ERROR, () -> id + " replica " + self + " has halted: " + reason);
+            LOG.log(Level.ERROR, () -> describe() + " has halted: " + reason);
             failPendingCalls();
             callListener(application -> application.onHalted(reason));
+            loop.onHalted(new Halt(log, reason, core.lastCommitted()));
         }
+    }
+
+    private String describe() {
+        return id + " replica " + self + " of " + log.descriptor().topic() + "-" + log.descriptor().partition();
     }
 
     private void failPendingCalls() {

@@ -239,6 +239,11 @@ public final class MultiRaftHost implements RaftHost {
         return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
     }
 
+    /** Reports every later halt, on the replica's event loop. The listener must not block or throw. Thread-safe. */
+    public void addHaltListener(Consumer<Halt> listener) {
+        loops.forEach(loop -> loop.addHaltListener(listener));
+    }
+
     /** Lets idle groups quiesce. Thread-safe and idempotent. */
     public void enableQuiescence() {
         loops.forEach(loop -> loop.execute(loop.liveness()::enable));

@@ -7,6 +7,7 @@ import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -93,6 +94,11 @@ public interface RaftGroup {
     long pinnedIndex();
 
     RaftStatus status();
+
+    /** Whether this replica knows that the entry is committed. Only the index counts if it precedes the log's base. */
+    default boolean hasCommitted(EntryId entry) {
+        return false;
+    }
 
     /** Returns the cause if this replica has halted, otherwise null. */
     default @Nullable String haltReason() {

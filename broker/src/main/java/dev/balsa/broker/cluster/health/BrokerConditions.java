@@ -10,17 +10,18 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
- * The resource usage, certificate expiry and slowness of one broker.
+ * The resource usage, certificate expiry, slowness and recent halts of one broker.
  *
  * @param limits empty from a release that does not report them
  * @param diskFullInMs when a data directory will be full at the recent rate; empty if none is filling up
  * @param certificateRemainingMs until the first of the broker's certificates expires; empty without TLS
  * @param slowness why the broker has given up its leaderships; empty if it is not slow
+ * @param halts the causes and the state of a few replicas that have halted within a day
  */
 public record BrokerConditions(
-        List<LimitUsage> limits, OptionalLong diskFullInMs, OptionalLong certificateRemainingMs, String slowness) {
+        List<LimitUsage> limits, OptionalLong diskFullInMs, OptionalLong certificateRemainingMs, String slowness, List<String> halts) {
     public static final BrokerConditions NONE =
-            new BrokerConditions(List.of(), OptionalLong.empty(), OptionalLong.empty(), "");
+            new BrokerConditions(List.of(), OptionalLong.empty(), OptionalLong.empty(), "", List.of());
 
     private static final Duration DISK_WARNING = Duration.ofHours(12);
 
@@ -62,6 +63,8 @@ public record BrokerConditions(
                     brokerId,
                     "broker " + brokerId + " is slow and leaves its leaderships to faster brokers: " + slowness));
         }
+        halts.forEach(halt -> warnings.add(new ClusterHealth.Problem(
+                ClusterHealth.Kind.REPLICA_HALTED, brokerId, "on broker " + brokerId + ", " + halt)));
         return warnings;
     }
 

@@ -78,6 +78,7 @@ public record ClusterHealth(
         CERTIFICATE_EXPIRING,
         CERTIFICATE_EXPIRED,
         BROKER_SLOW,
+        REPLICA_HALTED,
         OBJECT_STORE_UNAVAILABLE,
         OBJECT_CORRUPT,
         UPLOAD_LAG,

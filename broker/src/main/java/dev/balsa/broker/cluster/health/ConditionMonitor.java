@@ -33,6 +33,7 @@ public final class ConditionMonitor {
 
     /**
      * @param limits measures all limits but the disk; thread-safe and fast
+     * @param halts supplies {@link BrokerConditions#halts}
      * @param probeLoops completes once every event loop has run a task
      * @param wakeReplicas makes quiescent replicas read the state of their disks
      */
@@ -40,6 +41,7 @@ public final class ConditionMonitor {
             Supplier<List<LimitUsage>> limits,
             List<LogDirectory> directories,
             Supplier<OptionalLong> certificateRemainingMs,
+            Supplier<List<String>> halts,
             Supplier<CompletableFuture<Void>> probeLoops,
             Runnable wakeReplicas) {}
 
@@ -69,7 +71,7 @@ public final class ConditionMonitor {
 
     public BrokerConditions conditions() {
         return new BrokerConditions(
-                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness);
+                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness, sources.halts().get());
     }
 
     private List<LimitUsage> limits() {

@@ -195,10 +195,10 @@ final class ProblemList {
     }
 
     private String describe(int brokerId, List<Finding> findings) {
-        PartitionHealth.Replica worst = findings.stream()
-                .map(Finding::replica)
-                .max(Comparator.comparingLong(PartitionHealth.Replica::lagEntries))
+        Finding example = findings.stream()
+                .max(Comparator.comparingLong(finding -> finding.replica().lagEntries()))
                 .orElseThrow();
+        PartitionHealth.Replica worst = example.replica();
         String replicas = " replicas on broker " + brokerId + ": "
                 + names(findings.stream().map(Finding::partition).toList());
         String lag = worst.lagEntries() > 0 ? " (up to " + worst.lagEntries() + " entries behind)" : "";
@@ -211,8 +211,8 @@ final class ProblemList {
             case LEARNER -> "new" + replicas + lag + "; wait for them to catch up and become voters";
             case UNREACHABLE -> "unreachable" + replicas + lag;
             case HALTED ->
-                "halted" + replicas + " (" + worst.haltReason()
-                        + "); restart the broker, with an empty data directory if they halt again and the other replicas are in sync";
+                "halted" + replicas + " (" + names(List.of(example.partition())) + ": " + worst.haltReason()
+                        + "); the broker reopens or rebuilds them, and the warning REPLICA_HALTED says if it cannot";
             case MISSING -> "missing" + replicas + "; see the broker's log if they are not created shortly";
             case REPLACED ->
                 "lost" + replicas + "; its data directory was replaced, wait for the new replicas to take over";

@@ -24,7 +24,10 @@ import dev.balsa.raft.runtime.ReplicaInspection;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,14 +41,18 @@ public final class LocalRecovery {
     private final DirectoryFence fence;
     private final MetadataSource metadata;
     private final InstantSource wallClock;
+    private final Supplier<List<RaftGroupId>> haltedGroups;
 
+    /** @param haltedGroups the groups with a log here that may be stopped, because they have halted */
     public LocalRecovery(
             ReplicaId self,
             MultiRaftHost host,
             Replicas partitions,
             DirectoryFence fence,
             MetadataSource metadata,
-            InstantSource wallClock) {
+            InstantSource wallClock,
+            Supplier<List<RaftGroupId>> haltedGroups) {
+        this.haltedGroups = haltedGroups;
         this.self = self;
         this.host = host;
         this.partitions = partitions;
@@ -158,6 +165,16 @@ public final class LocalRecovery {
     }
 
     private CompletableFuture<List<Survivor>> survivors(List<ReplicaInspection> replicas) {
+        // A log that is not inspected would pass for lost, and the recovery would continue from a shorter one.
+        Set<RaftGroupId> unseen = new TreeSet<>(haltedGroups.get());
+        replicas.forEach(replica -> unseen.remove(replica.group()));
+        if (!unseen.isEmpty()) {
+            return CompletableFuture.failedFuture(Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "broker " + self.brokerId() + " is reopening its halted replicas of " + unseen
+                                    + "; try again, and restart that broker if this persists")
+                    .toException());
+        }
         var survivors = replicas.stream().map(this::survivor).toList();
         return CompletableFuture.allOf(survivors.toArray(CompletableFuture<?>[]::new))
                 .thenApply(_ ->

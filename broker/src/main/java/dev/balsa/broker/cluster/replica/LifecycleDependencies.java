@@ -10,6 +10,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.LogStore;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.io.Flushable;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -21,6 +22,8 @@ import java.util.function.Consumer;
  * @param internalTopics the state machine of each internal topic, by topic name
  * @param worker runs blocking disk I/O serially
  * @param isCaughtUp whether the local metadata has reached this process's registration
+ * @param state makes the writes to the saved state of all replicas durable
+ * @param hasDiskFailed whether a data directory or the state database has failed permanently
  * @param fatal stops the broker with the given reason
  */
 public record LifecycleDependencies(
@@ -36,4 +39,6 @@ public record LifecycleDependencies(
         MonotonicClock clock,
         Executor worker,
         BooleanSupplier isCaughtUp,
+        Flushable state,
+        BooleanSupplier hasDiskFailed,
         Consumer<String> fatal) {}

@@ -25,6 +25,12 @@ record PartitionFactory(Replicas replicas, PartitionSettings settings, ProducerS
     }
 
     @Override
+    public boolean isSaving(RaftGroupId group) {
+        PartitionReplica replica = replicas.find(group);
+        return replica != null && replica.isSaving();
+    }
+
+    @Override
     public void stop(RaftGroupId group, Runnable whenStopped) {
         replicas.stop(group, whenStopped);
     }

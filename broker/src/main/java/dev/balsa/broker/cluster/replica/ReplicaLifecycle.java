@@ -13,6 +13,7 @@ import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
@@ -40,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * Raft group. Blocked tasks are retried.
  *
  * <p>A replica is created at most once: its task is kept until its log is durable. An assigned replica with neither log
- * nor task has been lost. Recreated empty, it would vote as if it had never acknowledged an entry.
+ * nor task has been lost. Recreated empty, it would vote as if it had never acknowledged an entry, so
+ * {@link HaltRecovery} rebuilds it once its group has taken its vote away.
  */
 public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
@@ -60,6 +62,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private final LifecycleDependencies dependencies;
     private final ReplicaFactory partitions;
     private final RestoreQueue restores;
+    private final HaltRecovery halts;
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private final Object lock = new Object();
     /** The latest task per group. Guarded by {@code lock}. */
@@ -91,6 +94,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         this.partitions = new PartitionFactory(
                 dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
         this.restores = new RestoreQueue(dependencies, () -> image, this::startRestored);
+        this.halts = new HaltRecovery(dependencies, () -> image, new HaltedReplicas());
+    }
+
+    public HaltRecovery halts() {
+        return halts;
     }
 
     /** Returns the replicas that are being built from a backup, and are not running yet. Thread-safe. */
@@ -131,11 +139,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     /** Until the metadata has caught up, a missing log may belong to a topic that was deleted just before a crash. */
     private void reportMissing() {
         if (!missing.isEmpty() && dependencies.isCaughtUp().getAsBoolean()) {
-            missing.values()
-                    .forEach(assignment -> LOG.error(
-                            "the log of {} is gone from this data directory; the replica stays offline, because "
-                                    + "voting with an empty log could lose acknowledged records",
-                            assignment));
+            missing.values().forEach(halts::onLogMissing);
             missing.clear();
         }
     }
@@ -156,12 +160,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     public void close() {
         isClosing = true;
         restores.close();
+        halts.close();
     }
 
     /** Retries deferred tasks. Call it periodically. */
     public void retry() {
         reportMissing();
         restores.poll();
+        halts.poll();
         schedule();
     }
 
@@ -254,7 +260,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             return;
         }
         List<GroupDescriptor> descriptors =
-                assignments.stream().map(this::descriptor).toList();
+                assignments.stream().map(one -> descriptor(one, one.partition().configurationFor(dependencies.self()))).toList();
         RaftSettings late = lateElection();
         for (GroupLog log : dependencies.logs().create(descriptors)) {
             RaftGroupId group = log.descriptor().group();
@@ -270,7 +276,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         return raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
     }
 
-    private GroupDescriptor descriptor(PartitionAssignment assignment) {
+    private GroupDescriptor descriptor(PartitionAssignment assignment, Configuration initial) {
         PartitionImage partition = assignment.partition();
         return new GroupDescriptor(
                 partition.group(),
@@ -278,7 +284,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 assignment.topicId(),
                 partition.partition(),
                 dependencies.self(),
-                partition.configurationFor(dependencies.self()));
+                initial);
     }
 
     /** @param nonPreferred the settings to use unless this replica is the preferred leader */
@@ -313,7 +319,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     private void remove(RaftGroupId group, PendingTask pendingTask, boolean isCaughtUp) {
         boolean isReassignment = pendingTask.assignment() != null;
-        if (removing.containsKey(group) || (isReassignment && (!isCaughtUp || isMember(group)))) {
+        if (removing.containsKey(group)
+                || halts.delaysRemoval(group, isReassignment)
+                || (isReassignment && (!isCaughtUp || isMember(group)))) {
             defer(group, pendingTask);
             return;
         }
@@ -360,6 +368,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         return factory(localLogs.get(group)).isMember(group);
     }
 
+    private void forget(RaftGroupId group) throws IOException {
+            // After a crash the log, and with it the topic name, may already be gone.
+            partitions.forget(group);
+            for (ReplicaFactory factory : dependencies.internalTopics().values()) {
+                factory.forget(group);
+            }
+    }
+
     private void delete(RaftGroupId group) {
         if (isClosing) {
             return;
@@ -368,11 +384,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             if (localLogs.remove(group) != null) {
                 dependencies.logs().drop(group);
             }
-            // After a crash the log, and with it the topic name, may already be gone.
-            partitions.forget(group);
-            for (ReplicaFactory factory : dependencies.internalTopics().values()) {
-                factory.forget(group);
-            }
+            halts.onDeleted(group);
+            forget(group);
             dependencies.images().taskDone(group, ReplicaTask.DELETE);
             removing.remove(group);
             LOG.info("Removed the replica of {}", group);
@@ -387,6 +400,53 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             } else {
                 dependencies.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
             }
+        }
+    }
+
+    /** Worker thread only. */
+    private final class HaltedReplicas implements HaltRecovery.Owner {
+        @Override
+        public boolean isSuperseded(RaftGroupId group, @Nullable PartitionLog log) {
+            if (removing.containsKey(group) || !Objects.equals(localLogs.get(group), log)) {
+                return true;
+            }
+            synchronized (lock) {
+                return log == null && pending.containsKey(group);
+            }
+        }
+
+        @Override
+        public ReplicaFactory factory(PartitionLog log) {
+            return ReplicaLifecycle.this.factory(log);
+        }
+
+        @Override
+        public void start(PartitionLog log) throws IOException {
+            ReplicaLifecycle.this.start(log, dependencies.raftSettings());
+        }
+
+        @Override
+        public void discard(RaftGroupId group) throws IOException {
+            // A crash must not bring back the task that created the replica as a voter.
+            dependencies.state().flush();
+            dependencies.logs().drop(group);
+            localLogs.remove(group);
+            forget(group);
+            // Nor must it leave the old state beside the new log.
+            dependencies.state().flush();
+        }
+
+        @Override
+        public PartitionLog createLearner(PartitionAssignment assignment) throws IOException {
+            // Unlike the empty configuration, this one is never taken for that of a voter that has missed a restore.
+            Configuration learner = new Configuration(List.of(), List.of(dependencies.self()));
+            PartitionLog log = (PartitionLog) dependencies
+                    .logs()
+                    .create(List.of(descriptor(assignment, learner)))
+                    .getFirst();
+            localLogs.put(assignment.partition().group(), log);
+            start(log);
+            return log;
         }
     }
 }

@@ -108,10 +108,10 @@ final class RestoreQueue {
      */
     boolean offer(PartitionLog log) {
         RecoveredLog recovered = log.peekRecovered();
-        boolean hasVoters = !recovered.baseConfiguration().equals(Configuration.EMPTY)
+        boolean hasMembers = !recovered.baseConfiguration().equals(Configuration.EMPTY)
                 || !recovered.configurations().isEmpty();
         PartitionAssignment assignment = image.get().partition(log.descriptor().group());
-        if (hasVoters
+        if (hasMembers
                 || (assignment != null
                         && source(assignment.partition()).isEmpty()
                         && !assignment.partition().isUnchangedVoter(dependencies.self()))) {

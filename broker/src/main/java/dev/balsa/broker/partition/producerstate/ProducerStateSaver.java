@@ -25,7 +25,7 @@ public final class ProducerStateSaver {
     private boolean hasTicked;
     private long tickNanos;
     private long savedNanos;
-    private boolean saving;
+    private volatile boolean saving;
     private boolean isSaveDue;
     private boolean isHalted;
     private long replacedIndex;
@@ -70,6 +70,7 @@ public final class ProducerStateSaver {
         return producers.appliedIndex() != savedIndex || producers.hasChanges();
     }
 
+    /** Thread-safe. */
     public boolean isSaving() {
         return saving;
     }

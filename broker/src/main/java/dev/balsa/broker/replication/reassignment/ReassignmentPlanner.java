@@ -95,13 +95,13 @@ final class ReassignmentPlanner {
         return healthy > remaining.size() / 2;
     }
 
-    private static List<ReplicaId> with(List<ReplicaId> replicas, ReplicaId added) {
+    static List<ReplicaId> with(List<ReplicaId> replicas, ReplicaId added) {
         List<ReplicaId> result = new ArrayList<>(replicas);
         result.add(added);
         return result;
     }
 
-    private static List<ReplicaId> without(List<ReplicaId> replicas, ReplicaId removed) {
+    static List<ReplicaId> without(List<ReplicaId> replicas, ReplicaId removed) {
         return replicas.stream().filter(replica -> !replica.equals(removed)).toList();
     }
 }

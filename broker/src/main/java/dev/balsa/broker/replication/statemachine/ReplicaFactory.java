@@ -13,6 +13,11 @@ public interface ReplicaFactory {
     /** Whether the replica is running and part of its group's configuration. */
     boolean isMember(RaftGroupId group);
 
+    /** Whether a write of the replica's saved state is in flight that {@link #stop} would not wait for. */
+    default boolean isSaving(RaftGroupId group) {
+        return false;
+    }
+
     /** Stops the replica, if it runs, and calls {@code whenStopped} after its last write. */
     void stop(RaftGroupId group, Runnable whenStopped);
 

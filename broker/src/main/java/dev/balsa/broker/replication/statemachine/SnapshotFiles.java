@@ -6,6 +6,7 @@ import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
+import java.io.Flushable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -39,6 +40,7 @@ public final class SnapshotFiles {
     private final FileIo files;
     private final Path directory;
     private final Map<RaftGroupId, Long> indexes = new ConcurrentHashMap<>();
+    private volatile @Nullable String failure;
 
     /** @param dataDirectory the broker's first data directory */
     public SnapshotFiles(FileIo files, Path dataDirectory) {
@@ -83,7 +85,7 @@ public final class SnapshotFiles {
         }
         if (indexes.isEmpty()) {
             // The previous process may have died between a rename and its sync.
-            files.syncDirectory(directory);
+            sync(() -> files.syncDirectory(directory));
         }
         long index = header.getLong();
         indexes.put(group, index);
@@ -117,7 +119,7 @@ public final class SnapshotFiles {
     public void write(RaftGroupId group, long index, SnapshotSource payload) throws IOException {
         if (indexes.isEmpty() || !files.exists(directory)) {
             files.createDirectories(directory);
-            files.syncDirectory(Objects.requireNonNull(directory.getParent()));
+            sync(() -> files.syncDirectory(Objects.requireNonNull(directory.getParent())));
         }
         Path temporary = temporary(group);
         files.delete(temporary);
@@ -137,7 +139,7 @@ public final class SnapshotFiles {
                 position += piece.length;
             }
             file.write(header.putInt(0, (int) crc.getValue()).flip(), 0);
-            file.force();
+            sync(file::force);
         } catch (IOException e) {
             if (DiskFull.isCauseOf(e)) {
                 // The partial file would keep the space that other writes need.
@@ -146,7 +148,7 @@ public final class SnapshotFiles {
             throw e;
         }
         files.rename(temporary, path(group));
-        files.syncDirectory(directory);
+        sync(() -> files.syncDirectory(directory));
         indexes.put(group, index);
     }
 
@@ -156,8 +158,24 @@ public final class SnapshotFiles {
         for (Path path : List.of(temporary(group), path(group))) {
             if (files.exists(path)) {
                 files.delete(path);
-                files.syncDirectory(directory);
+                sync(() -> files.syncDirectory(directory));
             }
+        }
+    }
+
+    /** Returns the cause if an fsync has failed, after which the disk must not be used; otherwise null. Never blocks. */
+    public @Nullable String failure() {
+        return failure;
+    }
+
+    private void sync(Flushable fsync) throws IOException {
+        try {
+            fsync.flush();
+        } catch (IOException e) {
+            if (!DiskFull.isCauseOf(e)) {
+                failure = "an fsync in " + directory + " has failed: " + e.getMessage();
+            }
+            throw e;
         }
     }
 

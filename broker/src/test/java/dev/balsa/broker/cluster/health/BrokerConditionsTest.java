@@ -47,7 +47,7 @@ class BrokerConditionsTest {
                 String.join(
                         "",
                         kinds(new BrokerConditions(
-                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS), ""))));
+                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS), "", List.of()))));
     }
 
     private static OptionalLong forecast(LongUnaryOperator availableAtSecond) {
@@ -62,7 +62,7 @@ class BrokerConditionsTest {
         OptionalLong fullInMs = forecast(second -> 1_000 * (7_200 - second));
         assertEquals(HOUR_MS, fullInMs.orElseThrow(), 0.02 * HOUR_MS);
         assertEquals(
-                List.of("DISK_FILLING"), kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), "")));
+                List.of("DISK_FILLING"), kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), "", List.of())));
     }
 
     @Test

@@ -163,6 +163,8 @@ class ReplicaLifecycleTest {
                     System::nanoTime,
                     work::add,
                     () -> caughtUp,
+                    /* state= */ () -> {},
+                    /* hasDiskFailed= */ () -> false,
                     fatal::add));
             lifecycle.startExisting(images.load());
         }

@@ -178,6 +178,8 @@ final class SteppedCluster implements ObjectStorage {
                     clock,
                     worker,
                     () -> true,
+                    /* state= */ () -> {},
+                    /* hasDiskFailed= */ () -> false,
                     Assertions::fail));
             captures =
                     new PartitionCaptures(replicas, SteppedCluster.this, logs.scheduler(), this::schedule, CHUNK_BYTES);

@@ -1,0 +1,389 @@
+package dev.balsa.broker.cluster.replica;
+
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
+import dev.balsa.broker.replication.statemachine.ReplicaFactory;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.runtime.Halt;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings halted replicas back: it reopens them, and rebuilds those that keep halting from their peers. A log is
+ * discarded only after its group has {@linkplain RebuildPeers#release released} the replica. Nothing here is durable.
+ * A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica without
+ * a log, which is rebuilt in the same way.
+ *
+ * <p>The public methods are thread-safe. All others run on the worker of {@link ReplicaLifecycle}.
+ */
+public final class HaltRecovery {
+    private static final Logger LOG = LoggerFactory.getLogger(HaltRecovery.class);
+
+    private static final Duration WRITE_POLL = Duration.ofMillis(100);
+    private static final Duration RETRY = Duration.ofSeconds(3);
+    private static final int MAX_REPORTED = 5;
+
+    /** The owner of the local replicas. */
+    interface Owner {
+        /** Whether the replica is gone, or about to be deleted or created for another reason. */
+        boolean isSuperseded(RaftGroupId group, @Nullable PartitionLog log);
+
+        ReplicaFactory factory(PartitionLog log);
+
+        void start(PartitionLog log) throws IOException;
+
+        /** Durably deletes the log and the saved state of a replica that is not running. */
+        void discard(RaftGroupId group) throws IOException;
+
+        /** Creates and starts an empty replica that has no vote. */
+        PartitionLog createLearner(PartitionAssignment assignment) throws IOException;
+    }
+
+    private static final class Replica {
+        final RaftGroupId group;
+        final HaltHistory history;
+
+        /** Null if it has been lost or discarded. */
+        volatile @Nullable PartitionLog log;
+
+        volatile long dueNanos;
+        volatile boolean isHalted;
+        volatile String report = "";
+        EntryId lastCommitted = EntryId.ZERO;
+        boolean isStopped;
+
+        /** It waits for its group to stop, or for the responses of its peers. */
+        volatile boolean isBusy;
+
+        Replica(RaftGroupId group, String partition) {
+            this.group = group;
+            this.history = new HaltHistory(partition);
+        }
+    }
+
+    private final LifecycleDependencies dependencies;
+    private final Supplier<MetadataImage> image;
+    private final Owner owner;
+    private final Map<RaftGroupId, Replica> replicas = new ConcurrentSkipListMap<>();
+    private final AtomicBoolean isPollDue = new AtomicBoolean();
+    private final AtomicLong halts = new AtomicLong();
+    private final AtomicLong rebuilds = new AtomicLong();
+
+    /** Replicas start before the connections to other brokers exist. */
+    private volatile RebuildPeers peers = (_, _, _) -> CompletableFuture.completedFuture(new Outcome.NotLeader());
+
+    private volatile boolean isClosed;
+
+    HaltRecovery(LifecycleDependencies dependencies, Supplier<MetadataImage> image, Owner owner) {
+        this.dependencies = dependencies;
+        this.image = image;
+        this.owner = owner;
+    }
+
+    public void rebuildWith(RebuildPeers others) {
+        peers = others;
+    }
+
+    /** Ignores the metadata log, whose halt stops the broker. */
+    public void onHalted(Halt halt) {
+        halts.incrementAndGet();
+        RaftGroupId group = halt.log().descriptor().group();
+        if (!group.equals(RaftGroupId.METADATA) && halt.log() instanceof PartitionLog log) {
+            execute(() -> {
+                if (!owner.isSuperseded(group, log)) {
+                    Replica replica = replica(group, log.descriptor().topic(), log.descriptor().partition());
+                    replica.log = log;
+                    replica.isStopped = false;
+                    replica.lastCommitted = halt.lastCommitted();
+                    recordHalt(replica, halt.reason());
+                }
+            });
+        }
+    }
+
+    /** The number of halts since startup. */
+    public long halts() {
+        return halts.get();
+    }
+
+    /** The number of replicas that were replaced by an empty one since startup. */
+    public long rebuilds() {
+        return rebuilds.get();
+    }
+
+    /** Describes a few replicas that are halted or were within a day, the former first, with causes and remedies. */
+    public List<String> reports() {
+        Map<Boolean, List<String>> byHalted = replicas.values().stream()
+                .filter(replica -> !replica.report.isEmpty())
+                .collect(Collectors.partitioningBy(
+                        replica -> replica.isHalted, Collectors.mapping(replica -> replica.report, Collectors.toList())));
+        return Stream.of(true, false)
+                .flatMap(isHalted -> byHalted.getOrDefault(isHalted, List.of()).stream())
+                .limit(MAX_REPORTED)
+                .toList();
+    }
+
+    /** Returns the groups that have halted within a day and have a log, although they may not be running right now. */
+    public List<RaftGroupId> groupsWithLogs() {
+        return replicas.values().stream()
+                .filter(replica -> {
+                    PartitionLog log = replica.log;
+                    return log != null && !log.isDropped();
+                })
+                .map(replica -> replica.group)
+                .toList();
+    }
+
+    /** Rebuilds an assigned replica that has no log. Thread-safe. */
+    void onLogMissing(PartitionAssignment assignment) {
+        execute(() -> {
+            Replica replica = replica(assignment.partition().group(), assignment.topic(), assignment.partition().partition());
+            recordHalt(replica, "its log is not in the data directory");
+        });
+    }
+
+    /** Whether the replica must not be deleted now, because its last writes or its membership are unknown. */
+    boolean delaysRemoval(RaftGroupId group, boolean isReassignment) {
+        Replica replica = replicas.get(group);
+        return replica != null && (replica.isBusy || (isReassignment && replica.isStopped && replica.log != null));
+    }
+
+    /** Forgets the halts of a replica that has been deleted. */
+    void onDeleted(RaftGroupId group) {
+        replicas.remove(group);
+    }
+
+    /** Call it periodically. Thread-safe. */
+    void poll() {
+        if (replicas.values().stream().anyMatch(this::isDue) && isPollDue.compareAndSet(false, true)) {
+            execute(() -> {
+                isPollDue.set(false);
+                replicas.values().stream().filter(this::isDue).toList().forEach(this::advance);
+            });
+        }
+    }
+
+    /** Thread-safe. */
+    void close() {
+        isClosed = true;
+    }
+
+    private Replica replica(RaftGroupId group, String topic, int partition) {
+        return replicas.computeIfAbsent(group, _ -> new Replica(group, topic + "-" + partition));
+    }
+
+    private boolean isDue(Replica replica) {
+        return !replica.isBusy && dependencies.clock().nanos() - replica.dueNanos >= 0;
+    }
+
+    private void recordHalt(Replica replica, String cause) {
+        replica.history.onHalted(cause, dependencies.clock().nanos());
+        replica.isHalted = true;
+        replica.report = replica.history.describe() + "; the broker is recovering it";
+        retryAfter(replica, replica.log == null ? Duration.ZERO : replica.history.delay());
+    }
+
+    private void advance(Replica replica) {
+        PartitionLog log = replica.log;
+        if (isClosed || !replica.isHalted || owner.isSuperseded(replica.group, log)) {
+            replicas.remove(replica.group);
+            return;
+        }
+        long nowNanos = dependencies.clock().nanos();
+        if (nowNanos - replica.history.expiryNanos() >= 0) {
+            replica.history.renew(nowNanos);
+        }
+        if (isBlockedByDisk(replica)) {
+            return;
+        }
+        if (log != null && owner.factory(log).isSaving(replica.group)) {
+            retryAfter(replica, WRITE_POLL);
+        } else if (log == null || replica.history.remedy() == HaltHistory.Remedy.REBUILD) {
+            requestRelease(replica);
+        } else if (replica.history.remedy() == HaltHistory.Remedy.REOPEN) {
+            stopThen(replica, () -> reopen(replica, log));
+        } else {
+            report(
+                    replica,
+                    "it stays halted, because a rebuild did not help; correct the cause and restart the broker, or"
+                            + " move the replica to another broker");
+            replica.dueNanos = replica.history.expiryNanos();
+        }
+    }
+
+    /** After a failed fsync, the files no longer show what is durable. */
+    private boolean isBlockedByDisk(Replica replica) {
+        boolean hasFailed = dependencies.hasDiskFailed().getAsBoolean();
+        if (hasFailed) {
+            report(replica, "it stays halted, because the disk has failed; replace the disk");
+            replica.dueNanos = replica.history.expiryNanos();
+        }
+        return hasFailed;
+    }
+
+    private void stopThen(Replica replica, Runnable next) {
+        PartitionLog log = replica.log;
+        Runnable stopped = () -> {
+            replica.isBusy = false;
+            replica.isStopped = true;
+            if (!isBlockedByDisk(replica)) {
+                next.run();
+            }
+        };
+        if (log == null || replica.isStopped) {
+            stopped.run();
+        } else {
+            replica.isBusy = true;
+            owner.factory(log).stop(replica.group, () -> execute(stopped));
+        }
+    }
+
+    private void reopen(Replica replica, PartitionLog log) {
+        try {
+            if (!log.reopen()) {
+                retryAfter(replica, WRITE_POLL);
+                return;
+            }
+            owner.start(log);
+            replica.history.onReopened();
+            onRunning(replica, "it was reopened from its files");
+        } catch (IOException | RuntimeException e) {
+            LOG.error("The replica {} cannot be reopened", log, e);
+            replica.history.onReopened();
+            recordHalt(replica, "it cannot be reopened: " + e.getMessage());
+        }
+    }
+
+    private void requestRelease(Replica replica) {
+        MetadataImage current = image.get();
+        PartitionAssignment assignment = current.partition(replica.group);
+        if (assignment == null || !dependencies.isCaughtUp().getAsBoolean()) {
+            refuse(replica, "this broker has not caught up with the metadata log");
+            return;
+        }
+        if (current.featureLevel() < FeatureLevel.REPLICA_REBUILD) {
+            refuse(replica, "the cluster is below feature level " + FeatureLevel.REPLICA_REBUILD);
+            return;
+        }
+        List<CompletableFuture<Outcome>> responses = current.placedReplicas(assignment.partition()).stream()
+                .map(ReplicaId::brokerId)
+                .filter(id -> id != dependencies.self().brokerId())
+                .distinct()
+                .map(id -> peers.release(id, replica.group, replica.lastCommitted)
+                        .exceptionally(_ -> new Outcome.NotLeader()))
+                .toList();
+        replica.isBusy = true;
+        var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> execute(() -> onResponses(
+                        replica, responses.stream().map(CompletableFuture::resultNow).toList())));
+    }
+
+    private void onResponses(Replica replica, List<Outcome> outcomes) {
+        replica.isBusy = false;
+        if (outcomes.contains(new Outcome.Released())) {
+            stopThen(replica, () -> rebuild(replica));
+            return;
+        }
+        String reason = outcomes.isEmpty() ? "it is the only replica" : "the other replicas have no leader";
+        for (Outcome outcome : outcomes) {
+            if (outcome instanceof Outcome.Refused(String refusal)) {
+                reason = refusal;
+            }
+        }
+        refuse(replica, reason);
+    }
+
+    private void refuse(Replica replica, String reason) {
+        report(
+                replica,
+                "it is not rebuilt while " + reason + "; "
+                        + (replica.log == null
+                                ? "bring the other replicas back"
+                                : "keep its files, and bring the other replicas back or restart this broker"));
+        retryAfter(replica, RETRY);
+    }
+
+    private void rebuild(Replica replica) {
+        if (owner.isSuperseded(replica.group, replica.log)) {
+            replicas.remove(replica.group);
+            return;
+        }
+        try {
+            owner.discard(replica.group);
+            replica.log = null;
+            replica.lastCommitted = EntryId.ZERO;
+            MetadataImage current = image.get();
+            PartitionAssignment assignment = current.partition(replica.group);
+            if (assignment != null && current.placedReplicas(assignment.partition()).contains(dependencies.self())) {
+                replica.log = owner.createLearner(assignment);
+                rebuilds.incrementAndGet();
+            }
+            replica.history.onRebuilt();
+            onRunning(replica, "it was discarded, to be rebuilt from the other replicas");
+        } catch (IOException | RuntimeException e) {
+            if (e instanceof IOException failure && DiskFull.isCauseOf(failure)) {
+                PartitionLog log = replica.log;
+                replica.log = log == null || log.isDropped() ? null : log;
+                report(replica, "it is rebuilt once the disk has space");
+                retryAfter(replica, RETRY);
+            } else {
+                dependencies.fatal().accept("the replica of " + replica.group + " cannot be rebuilt: " + e.getMessage());
+            }
+        }
+    }
+
+    private void onRunning(Replica replica, String how) {
+        replica.isHalted = false;
+        replica.isStopped = false;
+        replica.dueNanos = replica.history.expiryNanos();
+        report(replica, how + "; see the broker's log, and report the cause unless the machine explains it");
+    }
+
+    private static void report(Replica replica, String state) {
+        String report = replica.history.describe() + "; " + state;
+        if (!report.equals(replica.report)) {
+            replica.report = report;
+            LOG.warn("On this broker, {}", report);
+        }
+    }
+
+    private void retryAfter(Replica replica, Duration delay) {
+        replica.dueNanos = dependencies.clock().nanos() + delay.toNanos();
+    }
+
+    private void execute(Runnable task) {
+        try {
+            dependencies.worker().execute(() -> {
+                try {
+                    if (!isClosed) {
+                        task.run();
+                    }
+                } catch (RuntimeException e) {
+                    dependencies.fatal().accept("failed to recover a halted replica: " + e);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            // The broker is stopping, and the caller may be an event loop.
+            close();
+        }
+    }
+}

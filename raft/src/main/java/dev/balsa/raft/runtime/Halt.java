@@ -1,0 +1,10 @@
+package dev.balsa.raft.runtime;
+
+import dev.balsa.raft.log.EntryId;
+
+/**
+ * A replica has halted. It sends no further messages until it is stopped and started again.
+ *
+ * @param lastCommitted the last entry that it knew to be committed
+ */
+public record Halt(GroupLog log, String reason, EntryId lastCommitted) {}
