@@ -72,7 +72,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} replicas on {{ $labels.instance }} have halted.'
-          description: 'Search the log for "has halted", correct the cause and restart the node.'
+          description: 'The node could not recover them. Run `balsa cluster health`, and follow its warning REPLICA_HALTED.'
 
       - alert: BalsaFrequentElections
         expr: sum by (job) (increase(balsa_raft_elections_total{result="won"}[5m])) > 0

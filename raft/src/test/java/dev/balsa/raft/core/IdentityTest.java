@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -86,6 +87,17 @@ class IdentityTest {
         assertEquals(1, core.commitIndex());
         receive(Replicas.replica(2), new RaftMessage.AppendAccepted(1, 1, 2));
         assertEquals(2, core.commitIndex());
+    }
+
+    @Test
+    void rebuiltReplicaGrantsNoVote() {
+        Configuration learner = new Configuration(List.of(), Replicas.replicas(2));
+        RaftCore rebuilt = Replicas.core(2, RecoveredLog.empty(learner));
+
+        rebuilt.step(new Input.Received(Replicas.replica(1), new RaftMessage.RequestVote(1, 0, 0, false)), out);
+
+        assertEquals(1, rebuilt.status().term());
+        assertNull(rebuilt.status().votedFor());
     }
 
     @Test

@@ -56,11 +56,11 @@ public final class ReplicaRelease {
         return outcome;
     }
 
-    /** A voter with a corrupt range does not count: the halted replica may have the only intact copy of it. */
+    /** Counts only those fit to lead: the halted replica may have the only copy of what another has lost. */
     private static long intactVoters(RaftGroup group, ReplicaId without) {
         RaftStatus status = group.status();
         boolean isIntactVoter =
-                status.configuration().isVoter(status.self()) && !group.log().diskState().isCorrupt();
+                status.configuration().isVoter(status.self()) && !group.log().diskState().shouldNotLead();
         return (isIntactVoter ? 1 : 0)
                 + group.peers().stream()
                         .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)
