@@ -35,7 +35,7 @@ final class RedundancyOracle {
     }
 
     /**
-     * Describes each group without redundancy. Empty if a process stopped meanwhile, because the check may have
+     * Describes each group without redundancy. Empty if a process or a replica stopped meanwhile, because the check may have
      * preceded that.
      */
     List<String> atRisk() {

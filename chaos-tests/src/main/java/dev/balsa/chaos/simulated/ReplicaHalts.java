@@ -54,8 +54,13 @@ final class ReplicaHalts {
         return affected.contains(group);
     }
 
-    /** Call it before the event loop runs. */
-    void strike(MultiRaftHost host) {
+    /**
+     * Call it before the event loop runs.
+     *
+     * @return whether a replica halts for the first time
+     */
+    boolean strike(MultiRaftHost host) {
+        boolean isFirst = false;
         for (Defect defect : defects) {
             RaftGroup replica = host.group(defect.log.descriptor().group());
             if (replica != null
@@ -63,13 +68,14 @@ final class ReplicaHalts {
                     && replica.log().equals(defect.log)
                     && !replica.equals(defect.halted)) {
                 defect.remaining--;
-                defect.halts++;
+                isFirst |= defect.halts++ == 0;
                 defect.halted = replica;
                 replica.execute(() -> {
                     throw new IllegalStateException(CAUSE);
                 });
             }
         }
+        return isFirst;
     }
 
     /** Call it after the event loop has run. */

@@ -355,7 +355,7 @@ final class SimulatedMachine {
         startFailureHandler = handler;
     }
 
-    /** Returns how often the process has been stopped or paused. */
+    /** Returns how often the process has been stopped or paused, or had a running replica halted. */
     int disruptions() {
         return disruptions;
     }
@@ -541,7 +541,7 @@ final class SimulatedMachine {
         if (loops == null) {
             return;
         }
-        halts.strike(loops);
+        disruptions += halts.strike(loops) ? 1 : 0;
         // Each iteration handles a bounded number of events; the rest run at the same simulated time.
         for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
             if (iterations == MAX_ITERATIONS) {

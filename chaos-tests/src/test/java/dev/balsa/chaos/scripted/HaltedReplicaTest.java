@@ -84,7 +84,7 @@ class HaltedReplicaTest {
         cluster.advance(ALL_ATTEMPTS);
         awaitWarning(leader, "t-0 halted 8 times");
         assertSame(rebuilt, log(leader));
-        assertTrue(cluster.via(leader).health().getProblemsList().toString().contains("t-0: the state machine failed"));
+        assertTrue(cluster.via(leader).health().getProblemsList().toString().contains("t-0 (the state machine failed"));
     }
 
     @Test
