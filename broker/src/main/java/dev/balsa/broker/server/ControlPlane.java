@@ -237,7 +237,13 @@ final class ControlPlane {
                 clock);
 
         var localRecovery = new LocalRecovery(
-                storage.self(), replication.host, machines.replicas, node::fence, metadata, context.wallClock(), machines.halts::groupsWithLogs);
+                storage.self(),
+                replication.host,
+                machines.replicas,
+                node::fence,
+                metadata,
+                context.wallClock(),
+                machines.halts::groupsWithLogs);
         maintenancePeers = new MaintenanceClient(
                 identity,
                 localRecovery,

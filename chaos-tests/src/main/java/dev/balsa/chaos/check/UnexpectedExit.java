@@ -49,7 +49,8 @@ final class UnexpectedExit implements Checker {
             if (diskErrors.values().stream()
                     .noneMatch(error -> error.brokers().contains(broker) && line.timeNs() <= error.untilNs())) {
                 findings.add(
-                        "the replica of " + partition + " on broker " + broker + " halted without a disk error: " + reason,
+                        "the replica of " + partition + " on broker " + broker + " halted without a disk error: "
+                                + reason,
                         line.number());
             }
         }

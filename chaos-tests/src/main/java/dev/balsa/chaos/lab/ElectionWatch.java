@@ -20,7 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tails the server logs and records elections and halts in the history, a few milliseconds late. Every election that can
+ * Tails the server logs and adds elections and halts to the history, a few milliseconds late. Every election that can
  * have had an effect is found: if a leader is killed before logging its role, either its followers log it on receiving
  * its first entry, or no replica learned of it. Elections in Raft groups without a partition name are ignored.
  */
@@ -95,7 +95,8 @@ public final class ElectionWatch implements AutoCloseable {
     private void parseLine(String line) {
         Matcher halt = HALT.matcher(line);
         if (halt.find()) {
-            history.event(new HistoryEvent.ReplicaHalted(Integer.parseInt(halt.group(1)), halt.group(2), halt.group(3)));
+            history.event(
+                    new HistoryEvent.ReplicaHalted(Integer.parseInt(halt.group(1)), halt.group(2), halt.group(3)));
         }
         Matcher role = ROLE.matcher(line);
         if (!role.find()) {

@@ -17,7 +17,10 @@ import java.util.List;
  * they have been reopened or discarded, or the broker has stopped.
  */
 record HaltFault(
-        SimulatedWorld world, List<SimulatedMachine> machines, SimulatedSupervisor supervisor, SimulatedMachine machine) {
+        SimulatedWorld world,
+        List<SimulatedMachine> machines,
+        SimulatedSupervisor supervisor,
+        SimulatedMachine machine) {
     private static final int MAX_REPLICAS = 4;
     private static final long REBOOT_US = 300_000;
 
@@ -50,7 +53,9 @@ record HaltFault(
                             if (!halts.equals(machine.halts()) || !machine.isRunning() || waiting.isEmpty()) {
                                 return true;
                             }
-                            if (isPersistent && world.nowMs() >= operatorMs && waiting.stream().noneMatch(this::hasLeader)) {
+                            if (isPersistent
+                                    && world.nowMs() >= operatorMs
+                                    && waiting.stream().noneMatch(this::hasLeader)) {
                                 // Without a majority, health tells the operator to restart the broker.
                                 world.coverage().count(Coverage.Event.REBUILDS_REFUSED);
                                 supervisor.stop(machine.id(), SimulatedMachine::kill);
@@ -83,6 +88,7 @@ record HaltFault(
     private boolean hasLeader(RaftGroup victim) {
         return machines.stream()
                 .flatMap(other -> other.runningReplicas().stream())
-                .anyMatch(replica -> replica.id().equals(victim.id()) && replica.status().role() == Role.LEADER);
+                .anyMatch(replica ->
+                        replica.id().equals(victim.id()) && replica.status().role() == Role.LEADER);
     }
 }

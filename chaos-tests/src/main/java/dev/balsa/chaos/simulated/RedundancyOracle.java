@@ -35,8 +35,8 @@ final class RedundancyOracle {
     }
 
     /**
-     * Describes each group without redundancy. Empty if a process or a replica stopped meanwhile, because the check may have
-     * preceded that.
+     * Describes each group without redundancy. Empty if a process or a replica stopped meanwhile, because the check may
+     * have preceded that.
      */
     List<String> atRisk() {
         if (disruptions() != disruptions) {

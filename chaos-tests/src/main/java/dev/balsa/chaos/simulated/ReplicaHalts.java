@@ -81,7 +81,8 @@ final class ReplicaHalts {
     /** Call it after the event loop has run. */
     void watch(MultiRaftHost host) {
         for (Defect defect : List.copyOf(defects)) {
-            if (defect.halts >= HALTS_UNTIL_REBUILD && host.group(defect.log.descriptor().group()) == null) {
+            if (defect.halts >= HALTS_UNTIL_REBUILD
+                    && host.group(defect.log.descriptor().group()) == null) {
                 defects.remove(defect);
                 defect.beforeRebuild.run();
             }

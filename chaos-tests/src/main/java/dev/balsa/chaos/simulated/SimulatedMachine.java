@@ -411,8 +411,8 @@ final class SimulatedMachine {
 
     private void open(SimulatedProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
-        SimulatedPlatform runsOn =
-                new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener, halts::onHalted);
+        SimulatedPlatform runsOn = new SimulatedPlatform(
+                world, network, self, this::openState, seeds, objectStore, electionListener, halts::onHalted);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(

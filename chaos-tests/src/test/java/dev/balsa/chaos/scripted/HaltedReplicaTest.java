@@ -1,11 +1,5 @@
 package dev.balsa.chaos.scripted;
 
-import dev.balsa.log.crash.DiskOperation;
-import dev.balsa.broker.replication.reassignment.ReplicaRelease;
-import dev.balsa.raft.log.EntryId;
-import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.chaos.simulated.ScriptedBroker;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
@@ -13,14 +7,21 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.replication.reassignment.ReplicaRelease;
+import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.crash.DiskOperation;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A halted replica is reopened, and then rebuilt if the others have a majority without it. */
@@ -28,8 +29,9 @@ class HaltedReplicaTest {
     private static final int ALWAYS = Integer.MAX_VALUE;
     private static final Duration ALL_ATTEMPTS = Duration.ofSeconds(40);
 
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 3).option("offsets.topic.num.partitions", "1").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .option("offsets.topic.num.partitions", "1")
+            .startAll();
 
     @Test
     void transientHaltReopensTheOnlyReplicaAndStaysInHealth() {
@@ -38,7 +40,8 @@ class HaltedReplicaTest {
 
         cluster.broker(only).halt("t-0", 3);
 
-        awaitWarning(only, "t-0 halted 3 times (the state machine failed: java.lang.IllegalStateException: an injected");
+        awaitWarning(
+                only, "t-0 halted 3 times (the state machine failed: java.lang.IllegalStateException: an injected");
         cluster.awaitHealthy();
         awaitWarning(only, "it was reopened");
         assertSame(log, log(only));
@@ -85,6 +88,11 @@ class HaltedReplicaTest {
         awaitWarning(leader, "t-0 halted 8 times");
         assertSame(rebuilt, log(leader));
         assertTrue(cluster.via(leader).health().getProblemsList().toString().contains("t-0 (the state machine failed"));
+
+        cluster.via(leader)
+                .reassign("t", 0, Stream.of(1, 2, 3).filter(id -> id != leader).toList());
+        cluster.await("the replica is deleted", () -> !cluster.broker(leader).hasFile("topics/t-0"));
+        cluster.awaitHealthy();
     }
 
     @Test
@@ -210,13 +218,17 @@ class HaltedReplicaTest {
             cluster.eventually(() -> cluster.via(1).produce("t", 0, "x".repeat(600_000)));
         }
         for (int id : List.of(1, 2)) {
-            cluster.await("retention", () -> cluster.broker(id).replica("t-0").status().baseIndex() > 3);
+            cluster.await(
+                    "retention",
+                    () -> cluster.broker(id).replica("t-0").status().baseIndex() > 3);
         }
         behind.expectHalts();
-        behind.disk().fail(
+        behind.disk()
+                .fail(
                         "Input/output error",
                         1,
-                        attempt -> attempt.operation() == DiskOperation.FORCE && attempt.path().endsWith(snapshot));
+                        attempt -> attempt.operation() == DiskOperation.FORCE
+                                && attempt.path().endsWith(snapshot));
 
         String reason = behind.exitsAfter(behind::launch);
 

@@ -74,7 +74,10 @@ final class AppendEntriesHandler {
         Entry atBase = entries.get((int) covered - 1);
         Check.that(
                 atBase.term() == log.base().term(),
-                "the leader's entry {} has term {}, expected the committed term {}", atBase.index(), atBase.term(), log.base().term());
+                "the leader's entry {} has term {}, expected the committed term {}",
+                atBase.index(),
+                atBase.term(),
+                log.base().term());
         return (int) covered;
     }
 

@@ -352,7 +352,11 @@ final class GroupState {
     }
 
     void truncateFrom(long index, Effects out) {
-        Check.that(index > commitIndex, "cannot truncate from index {}: the entries up to {} are committed", index, commitIndex);
+        Check.that(
+                index > commitIndex,
+                "cannot truncate from index {}: the entries up to {} are committed",
+                index,
+                commitIndex);
         acks.checkTruncation(index);
         log.truncateFrom(index);
         configurations.truncateFrom(index);
@@ -368,7 +372,11 @@ final class GroupState {
     void installSnapshot(SnapshotMetadata snapshot, long session, Effects out) {
         long index = snapshot.id().index();
         long keptIndex = Math.max(commitIndex, acks.matchedIndex());
-        Check.that(index > keptIndex, "snapshot has index {}, expected more than the committed or matched index {}", index, keptIndex);
+        Check.that(
+                index > keptIndex,
+                "snapshot has index {}, expected more than the committed or matched index {}",
+                index,
+                keptIndex);
         durability.truncateFrom(keptIndex + 1);
         log.resetTo(snapshot);
         configurations.truncateFrom(0);

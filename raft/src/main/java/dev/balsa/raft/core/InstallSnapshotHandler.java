@@ -94,7 +94,10 @@ final class InstallSnapshotHandler {
         boolean isSame = log.termAt(id.index()) == id.term();
         Check.that(
                 isSame || id.index() > state.commitIndex(),
-                "the leader's snapshot at index {} has term {}, expected the committed term {}", id.index(), id.term(), log.termAt(id.index()));
+                "the leader's snapshot at index {} has term {}, expected the committed term {}",
+                id.index(),
+                id.term(),
+                log.termAt(id.index()));
         return isSame;
     }
 }

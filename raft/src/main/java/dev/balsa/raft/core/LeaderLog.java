@@ -75,7 +75,11 @@ final class LeaderLog {
 
     private void append(Entry entry, Effects out) {
         Check.that(
-                entry.term() == state.term(), "new entry {} has term {}, expected the leader's term {}", entry.index(), entry.term(), state.term());
+                entry.term() == state.term(),
+                "new entry {} has term {}, expected the leader's term {}",
+                entry.index(),
+                entry.term(),
+                state.term());
         state.append(entry, out);
         uncommittedBytes += entry.sizeBytes();
         uncommittedControlBytes += controlBytes(entry);

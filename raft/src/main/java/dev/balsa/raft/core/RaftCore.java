@@ -93,7 +93,12 @@ public final class RaftCore {
 
     /** Equivalent to stepping {@link Input.Tick} this many times. All skipped ticks must precede {@link #dueTick}. */
     public void skipTicks(long ticks) {
-        Check.that(ticks >= 0 && state.tick() + ticks < dueTick, "cannot skip {} ticks from tick {}: tick {} is due", ticks, state.tick(), dueTick);
+        Check.that(
+                ticks >= 0 && state.tick() + ticks < dueTick,
+                "cannot skip {} ticks from tick {}: tick {} is due",
+                ticks,
+                state.tick(),
+                dueTick);
         state.advance(ticks);
     }
 

@@ -214,10 +214,17 @@ final class Replicator {
     private void checkRead(long fromIndex, List<Entry> entries) {
         long index = fromIndex;
         for (Entry entry : entries) {
-            Check.that(entry.index() == index, "entry read from storage has an unexpected index: found {}, expected {}", entry.index(), index);
+            Check.that(
+                    entry.index() == index,
+                    "entry read from storage has an unexpected index: found {}, expected {}",
+                    entry.index(),
+                    index);
             Check.that(
                     entry.term() == state.log.termAt(index),
-                    "entry read from storage has an unexpected term at index {}: found term {}, expected term {}", index, entry.term(), state.log.termAt(index));
+                    "entry read from storage has an unexpected term at index {}: found term {}, expected term {}",
+                    index,
+                    entry.term(),
+                    state.log.termAt(index));
             index++;
         }
     }

@@ -61,15 +61,24 @@ final class SnapshotSender {
                 state.commitIndex());
         Check.that(
                 state.log.termAt(id.index()) == id.term(),
-                "snapshot at index {} has term {}, expected the log's term {}", id.index(), id.term(), state.log.termAt(id.index()));
+                "snapshot at index {} has term {}, expected the log's term {}",
+                id.index(),
+                id.term(),
+                state.log.termAt(id.index()));
         Check.that(
-                chunk.position() == transfer.position(), "snapshot chunk has position {}, expected {}", chunk.position(), transfer.position());
+                chunk.position() == transfer.position(),
+                "snapshot chunk has position {}, expected {}",
+                chunk.position(),
+                transfer.position());
         Check.that(
                 transfer.snapshotIndex() == 0 || transfer.snapshotIndex() == id.index(),
                 "chunk belongs to the snapshot at index {}, expected index {}",
                 id.index(),
                 transfer.snapshotIndex());
-        Check.that(chunk.isLast() || chunk.bytes().length > 0, "the snapshot chunk at position {} is empty, but not the last", chunk.position());
+        Check.that(
+                chunk.isLast() || chunk.bytes().length > 0,
+                "the snapshot chunk at position {} is empty, but not the last",
+                chunk.position());
     }
 
     private void send(PeerProgress peer, SnapshotTransfer transfer, SnapshotChunk chunk, Effects out) {

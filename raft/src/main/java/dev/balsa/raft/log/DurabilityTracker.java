@@ -37,7 +37,12 @@ public final class DurabilityTracker {
      * @param tick the current tick; a write's age counts from the first call
      */
     public void trackWrite(long seq, long upToIndex, long tick) {
-        Check.that(seq == lastSeq && seq > durableSeq, "write {} cannot be extended: the newest is {}, and those up to {} are durable", seq, lastSeq, durableSeq);
+        Check.that(
+                seq == lastSeq && seq > durableSeq,
+                "write {} cannot be extended: the newest is {}, and those up to {} are durable",
+                seq,
+                lastSeq,
+                durableSeq);
         if (size > 0 && seqs[position(size - 1)] == seq) {
             lastIndexes[position(size - 1)] = upToIndex;
             return;

@@ -32,7 +32,12 @@ final class EntryWindow {
     }
 
     Entry get(long index) {
-        Check.that(contains(index), "entry {} is not in memory, which holds the entries {} to {}", index, firstIndex, firstIndex + size - 1);
+        Check.that(
+                contains(index),
+                "entry {} is not in memory, which holds the entries {} to {}",
+                index,
+                firstIndex,
+                firstIndex + size - 1);
         Entry entry = ring[position((int) (index - firstIndex))];
         if (entry == null) {
             throw new IllegalStateException("no entry at " + index);
@@ -42,7 +47,10 @@ final class EntryWindow {
 
     void append(Entry entry) {
         Check.that(
-                entry.index() == firstIndex + size, "entry index is not contiguous: found {}, expected {}", entry.index(), firstIndex + size);
+                entry.index() == firstIndex + size,
+                "entry index is not contiguous: found {}, expected {}",
+                entry.index(),
+                firstIndex + size);
         if (size == ring.length) {
             resize(ring.length * 2);
         }
@@ -52,7 +60,11 @@ final class EntryWindow {
 
     /** Removes this entry and all after it. */
     void truncateFrom(long index) {
-        Check.that(index >= firstIndex, "cannot truncate from index {}: the first entry in memory is {}", index, firstIndex);
+        Check.that(
+                index >= firstIndex,
+                "cannot truncate from index {}: the first entry in memory is {}",
+                index,
+                firstIndex);
         while (firstIndex + size > index) {
             size--;
             ring[position(size)] = null;

@@ -41,7 +41,12 @@ public final class LogView {
         this.storedIndex = Math.max(base.index(), recovered.storedIndex());
         this.unreadable = recovered.unreadable();
         for (EntryId boundary : recovered.terms()) {
-            Check.that(boundary.index() > base.index(), "term {} begins at index {}, expected after the base index {}", boundary.term(), boundary.index(), base.index());
+            Check.that(
+                    boundary.index() > base.index(),
+                    "term {} begins at index {}, expected after the base index {}",
+                    boundary.term(),
+                    boundary.index(),
+                    base.index());
             terms.append(boundary.index(), boundary.term());
         }
         List<Entry> tail = recovered.tail();
@@ -50,13 +55,18 @@ public final class LogView {
         for (Entry entry : tail) {
             Check.that(
                     entry.term() == termAt(entry.index()),
-                    "recovered entry {} has term {}, expected term {}", entry.index(), entry.term(), termAt(entry.index()));
+                    "recovered entry {} has term {}, expected term {}",
+                    entry.index(),
+                    entry.term(),
+                    termAt(entry.index()));
             window.append(entry);
             cachedBytes += entry.index() <= storedIndex ? entry.sizeBytes() : 0;
         }
         Check.that(
                 window.firstIndex() + window.size() == lastIndex + 1,
-                "recovered tail ends at index {}, expected the last index {}", window.firstIndex() + window.size() - 1, lastIndex);
+                "recovered tail ends at index {}, expected the last index {}",
+                window.firstIndex() + window.size() - 1,
+                lastIndex);
         Check.that(storedIndex <= lastIndex, "stored index {} is beyond the last index {}", storedIndex, lastIndex);
         // The tail must include the entry at storedIndex, if there is one. See the class comment.
         UnreadableEntry placeholder = unreadable;
@@ -112,7 +122,11 @@ public final class LogView {
         if (placeholder != null && placeholder.id().index() == lastIndex) {
             return placeholder;
         }
-        Check.that(lastIndex == snapshot.id().index(), "the last entry {} is neither in memory nor the base {}", lastIndex, snapshot.id().index());
+        Check.that(
+                lastIndex == snapshot.id().index(),
+                "the last entry {} is neither in memory nor the base {}",
+                lastIndex,
+                snapshot.id().index());
         return snapshot;
     }
 
@@ -161,7 +175,12 @@ public final class LogView {
 
     /** Discards this entry and all later ones. Stored entries are committed and cannot be truncated. */
     public void truncateFrom(long index) {
-        Check.that(index > storedIndex && index <= lastIndex, "cannot truncate from index {}: expected an index from {} to {}", index, storedIndex + 1, lastIndex);
+        Check.that(
+                index > storedIndex && index <= lastIndex,
+                "cannot truncate from index {}: expected an index from {} to {}",
+                index,
+                storedIndex + 1,
+                lastIndex);
         window.truncateFrom(index);
         terms.truncateFrom(index);
         lastIndex = index - 1;
@@ -205,7 +224,10 @@ public final class LogView {
         EntryId id = newSnapshot.id();
         Check.that(
                 id.index() > base().index() && id.index() <= storedIndex,
-                "the new base has index {}, expected a stored index from {} to {}", id.index(), base().index() + 1, storedIndex);
+                "the new base has index {}, expected a stored index from {} to {}",
+                id.index(),
+                base().index() + 1,
+                storedIndex);
         terms.startAfter(id, lastIndex);
         snapshot = newSnapshot;
     }

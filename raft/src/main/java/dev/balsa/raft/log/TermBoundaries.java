@@ -21,7 +21,12 @@ public final class TermBoundaries {
     /** Records the term of the next entry. */
     public void append(long index, int term) {
         int lastTerm = lastTerm();
-        Check.that(term >= lastTerm, "entry {} has term {}, expected at least the previous term {}", index, term, lastTerm);
+        Check.that(
+                term >= lastTerm,
+                "entry {} has term {}, expected at least the previous term {}",
+                index,
+                term,
+                lastTerm);
         if (size > 0 && term == lastTerm) {
             return;
         }
@@ -37,7 +42,12 @@ public final class TermBoundaries {
     public void correct(long index, int term) {
         int next = boundaryOf(index) + 1;
         boolean isConsistent = index > base.index() && term > termAt(index) && next < size && term <= terms[next];
-        Check.that(isConsistent, "the corrected term {} of entry {} is inconsistent with the log, which has term {} there", term, index, termAt(Math.max(index, base.index())));
+        Check.that(
+                isConsistent,
+                "the corrected term {} of entry {} is inconsistent with the log, which has term {} there",
+                term,
+                index,
+                termAt(Math.max(index, base.index())));
         if (terms[next] == term) {
             firstIndexes[next] = index;
         } else {
@@ -63,7 +73,11 @@ public final class TermBoundaries {
      * (KAFKA-10706).
      */
     public void truncateFrom(long index) {
-        Check.that(index > base.index(), "cannot truncate from index {}: expected an index after the base {}", index, base.index());
+        Check.that(
+                index > base.index(),
+                "cannot truncate from index {}: expected an index after the base {}",
+                index,
+                base.index());
         while (size > 0 && firstIndexes[size - 1] >= index) {
             size--;
         }
@@ -78,7 +92,10 @@ public final class TermBoundaries {
     public void startAfter(EntryId newBase, long lastIndex) {
         Check.that(
                 termAt(newBase.index()) == newBase.term(),
-                "the new base {} has term {}, expected the log's term {}", newBase.index(), newBase.term(), termAt(newBase.index()));
+                "the new base {} has term {}, expected the log's term {}",
+                newBase.index(),
+                newBase.term(),
+                termAt(newBase.index()));
         int at = boundaryOf(newBase.index());
         long runEnd = at + 1 < size ? firstIndexes[at + 1] - 1 : lastIndex;
         // A term that spans the new base now starts directly after it.

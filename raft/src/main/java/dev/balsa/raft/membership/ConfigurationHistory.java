@@ -39,7 +39,11 @@ public final class ConfigurationHistory {
     }
 
     public void append(long index, Configuration configuration) {
-        Check.that(index > currentIndex(), "configuration has index {}, expected more than the current one's index {}", index, currentIndex());
+        Check.that(
+                index > currentIndex(),
+                "configuration has index {}, expected more than the current one's index {}",
+                index,
+                currentIndex());
         appended.add(new Appended(index, configuration));
     }
 

@@ -134,10 +134,7 @@ final class HostedGroup implements RaftGroup {
             ticks.step(new Input.Propose(token, proposals), effects);
         } catch (GuardedEntryFactory.EntryCreationException e) {
             // Nothing was appended. Halting would let one bad batch stop each new leader in turn.
-            LOG.log(
-                    Level.ERROR,
-                    () -> id + " failed to create entries for a proposal; rejecting it",
-                    e.getCause());
+            LOG.log(Level.ERROR, () -> id + " failed to create entries for a proposal; rejecting it", e.getCause());
             reject(token);
             return;
         } catch (RuntimeException bug) {
@@ -629,7 +626,8 @@ final class HostedGroup implements RaftGroup {
     }
 
     private String describe() {
-        return id + " replica " + self + " of " + log.descriptor().topic() + "-" + log.descriptor().partition();
+        return id + " replica " + self + " of " + log.descriptor().topic() + "-"
+                + log.descriptor().partition();
     }
 
     private void failPendingCalls() {

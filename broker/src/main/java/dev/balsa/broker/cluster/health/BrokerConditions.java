@@ -19,7 +19,11 @@ import java.util.stream.Collectors;
  * @param halts the causes and the state of a few replicas that have halted within a day
  */
 public record BrokerConditions(
-        List<LimitUsage> limits, OptionalLong diskFullInMs, OptionalLong certificateRemainingMs, String slowness, List<String> halts) {
+        List<LimitUsage> limits,
+        OptionalLong diskFullInMs,
+        OptionalLong certificateRemainingMs,
+        String slowness,
+        List<String> halts) {
     public static final BrokerConditions NONE =
             new BrokerConditions(List.of(), OptionalLong.empty(), OptionalLong.empty(), "", List.of());
 

@@ -71,7 +71,11 @@ public final class ConditionMonitor {
 
     public BrokerConditions conditions() {
         return new BrokerConditions(
-                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness, sources.halts().get());
+                limits(),
+                diskFullInMs,
+                sources.certificateRemainingMs().get(),
+                slowness,
+                sources.halts().get());
     }
 
     private List<LimitUsage> limits() {

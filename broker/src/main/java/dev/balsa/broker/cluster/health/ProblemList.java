@@ -211,7 +211,8 @@ final class ProblemList {
             case LEARNER -> "new" + replicas + lag + "; wait for them to catch up and become voters";
             case UNREACHABLE -> "unreachable" + replicas + lag;
             case HALTED ->
-                "halted" + replicas + " (" + (findings.size() > 1 ? names(List.of(example.partition())) + ": " : "") + worst.haltReason()
+                "halted" + replicas + " (" + (findings.size() > 1 ? names(List.of(example.partition())) + ": " : "")
+                        + worst.haltReason()
                         + "); the broker reopens or rebuilds them, and the warning REPLICA_HALTED says if it cannot";
             case MISSING -> "missing" + replicas + "; see the broker's log if they are not created shortly";
             case REPLACED ->

@@ -110,7 +110,8 @@ public final class HaltRecovery {
         if (!group.equals(RaftGroupId.METADATA) && halt.log() instanceof PartitionLog log) {
             execute(() -> {
                 if (!owner.isSuperseded(group, log)) {
-                    Replica replica = replica(group, log.descriptor().topic(), log.descriptor().partition());
+                    Replica replica = replica(
+                            group, log.descriptor().topic(), log.descriptor().partition());
                     replica.log = log;
                     replica.isStopped = false;
                     replica.lastCommitted = halt.lastCommitted();
@@ -135,7 +136,8 @@ public final class HaltRecovery {
         Map<Boolean, List<String>> byHalted = replicas.values().stream()
                 .filter(replica -> !replica.report.isEmpty())
                 .collect(Collectors.partitioningBy(
-                        replica -> replica.isHalted, Collectors.mapping(replica -> replica.report, Collectors.toList())));
+                        replica -> replica.isHalted,
+                        Collectors.mapping(replica -> replica.report, Collectors.toList())));
         return Stream.of(true, false)
                 .flatMap(isHalted -> byHalted.getOrDefault(isHalted, List.of()).stream())
                 .limit(MAX_REPORTED)
@@ -156,7 +158,10 @@ public final class HaltRecovery {
     /** Rebuilds an assigned replica that has no log. Thread-safe. */
     void onLogMissing(PartitionAssignment assignment) {
         execute(() -> {
-            Replica replica = replica(assignment.partition().group(), assignment.topic(), assignment.partition().partition());
+            Replica replica = replica(
+                    assignment.partition().group(),
+                    assignment.topic(),
+                    assignment.partition().partition());
             recordHalt(replica, "its log is not in the data directory");
         });
     }
@@ -221,13 +226,26 @@ public final class HaltRecovery {
             requestRelease(replica);
         } else if (replica.history.remedy() == HaltHistory.Remedy.REOPEN) {
             stopThen(replica, () -> reopen(replica, log));
+        } else if (placement(replica.group) == null) {
+            // It was moved away, and cannot learn of its removal while it is halted.
+            requestRelease(replica);
         } else {
             report(
                     replica,
                     "it stays halted, because a rebuild did not help; correct the cause and restart the broker, or"
                             + " move the replica to another broker");
-            replica.dueNanos = replica.history.expiryNanos();
+            retryAfter(replica, RETRY);
         }
+    }
+
+    /** Returns null unless the partition should have a replica on this broker. */
+    private @Nullable PartitionAssignment placement(RaftGroupId group) {
+        MetadataImage current = image.get();
+        PartitionAssignment assignment = current.partition(group);
+        return assignment != null
+                        && current.placedReplicas(assignment.partition()).contains(dependencies.self())
+                ? assignment
+                : null;
     }
 
     /** After a failed fsync, the files no longer show what is durable. */
@@ -294,7 +312,8 @@ public final class HaltRecovery {
         replica.isBusy = true;
         var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> execute(() -> onResponses(
-                        replica, responses.stream().map(CompletableFuture::resultNow).toList())));
+                        replica,
+                        responses.stream().map(CompletableFuture::resultNow).toList())));
     }
 
     private void onResponses(Replica replica, List<Outcome> outcomes) {
@@ -313,12 +332,13 @@ public final class HaltRecovery {
     }
 
     private void refuse(Replica replica, String reason) {
+        String withoutMajority = replica.log == null
+                ? "stop this broker and declare it lost with `balsa cluster recover`"
+                : "keep its files, correct the cause and restart this broker";
         report(
                 replica,
-                "it is not rebuilt while " + reason + "; "
-                        + (replica.log == null
-                                ? "bring the other replicas back"
-                                : "keep its files, and bring the other replicas back or restart this broker"));
+                "it is not rebuilt while " + reason + "; unless a majority of other replicas can return, "
+                        + withoutMajority);
         retryAfter(replica, RETRY);
     }
 
@@ -331,9 +351,8 @@ public final class HaltRecovery {
             owner.discard(replica.group);
             replica.log = null;
             replica.lastCommitted = EntryId.ZERO;
-            MetadataImage current = image.get();
-            PartitionAssignment assignment = current.partition(replica.group);
-            if (assignment != null && current.placedReplicas(assignment.partition()).contains(dependencies.self())) {
+            PartitionAssignment assignment = placement(replica.group);
+            if (assignment != null) {
                 replica.log = owner.createLearner(assignment);
                 rebuilds.incrementAndGet();
             }
@@ -346,7 +365,9 @@ public final class HaltRecovery {
                 report(replica, "it is rebuilt once the disk has space");
                 retryAfter(replica, RETRY);
             } else {
-                dependencies.fatal().accept("the replica of " + replica.group + " cannot be rebuilt: " + e.getMessage());
+                dependencies
+                        .fatal()
+                        .accept("the replica of " + replica.group + " cannot be rebuilt: " + e.getMessage());
             }
         }
     }

@@ -259,8 +259,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         if (assignments.isEmpty()) {
             return;
         }
-        List<GroupDescriptor> descriptors =
-                assignments.stream().map(one -> descriptor(one, one.partition().configurationFor(dependencies.self()))).toList();
+        List<GroupDescriptor> descriptors = assignments.stream()
+                .map(one -> descriptor(one, one.partition().configurationFor(dependencies.self())))
+                .toList();
         RaftSettings late = lateElection();
         for (GroupLog log : dependencies.logs().create(descriptors)) {
             RaftGroupId group = log.descriptor().group();
@@ -369,11 +370,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     }
 
     private void forget(RaftGroupId group) throws IOException {
-            // After a crash the log, and with it the topic name, may already be gone.
-            partitions.forget(group);
-            for (ReplicaFactory factory : dependencies.internalTopics().values()) {
-                factory.forget(group);
-            }
+        // After a crash the log, and with it the topic name, may already be gone.
+        partitions.forget(group);
+        for (ReplicaFactory factory : dependencies.internalTopics().values()) {
+            factory.forget(group);
+        }
     }
 
     private void delete(RaftGroupId group) {

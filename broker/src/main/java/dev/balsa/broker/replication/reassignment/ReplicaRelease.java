@@ -59,8 +59,8 @@ public final class ReplicaRelease {
     /** Counts only those fit to lead: the halted replica may have the only copy of what another has lost. */
     private static long intactVoters(RaftGroup group, ReplicaId without) {
         RaftStatus status = group.status();
-        boolean isIntactVoter =
-                status.configuration().isVoter(status.self()) && !group.log().diskState().shouldNotLead();
+        boolean isIntactVoter = status.configuration().isVoter(status.self())
+                && !group.log().diskState().shouldNotLead();
         return (isIntactVoter ? 1 : 0)
                 + group.peers().stream()
                         .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)
@@ -70,7 +70,7 @@ public final class ReplicaRelease {
 
     /**
      * Removes a member, since the leader would remember the match index of a demoted one. A replica that is no member
-     * becomes a learner: the commit of that change proves that its removal is committed, and that this leader is current.
+     * becomes a learner: the commit of that change proves that its removal is committed, and this leader current.
      */
     private static Configuration releasing(Configuration current, ReplicaId replica) {
         return current.isMember(replica)

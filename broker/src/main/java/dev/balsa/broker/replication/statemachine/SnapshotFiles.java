@@ -163,7 +163,7 @@ public final class SnapshotFiles {
         }
     }
 
-    /** Returns the cause if an fsync has failed, after which the disk must not be used; otherwise null. Never blocks. */
+    /** Returns the cause of a failed fsync, after which the disk must not be used, or null. Never blocks. */
     public @Nullable String failure() {
         return failure;
     }

@@ -62,7 +62,8 @@ class BrokerConditionsTest {
         OptionalLong fullInMs = forecast(second -> 1_000 * (7_200 - second));
         assertEquals(HOUR_MS, fullInMs.orElseThrow(), 0.02 * HOUR_MS);
         assertEquals(
-                List.of("DISK_FILLING"), kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), "", List.of())));
+                List.of("DISK_FILLING"),
+                kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), "", List.of())));
     }
 
     @Test
