@@ -62,7 +62,6 @@ class PlanTextTest {
             "42 at 30ms for 10ms metadata-cut one(1)",
             "43 at 30ms for 10ms controller-cut one(1)",
             "44 at 30ms for 10ms stray-copy one(1)",
-            "75 at 30ms for 10ms halt(persistent) one(1)",
             "45 at 30ms for 10ms store-outage all",
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",
@@ -72,7 +71,8 @@ class PlanTextTest {
             "71 at 30ms for 10ms object-corruption(10) all",
             "72 at 30ms for 10ms object-loss(10) all",
             "73 at 30ms for 10ms object-hiding(10) all",
-            "74 at 30ms for 10ms store-fork all");
+            "74 at 30ms for 10ms store-fork all",
+            "75 at 30ms for 10ms halt(persistent) one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {
