@@ -73,7 +73,8 @@ class PlanTextTest {
             "71 at 30ms for 10ms object-corruption(10) all",
             "72 at 30ms for 10ms object-loss(10) all",
             "73 at 30ms for 10ms object-hiding(10) all",
-            "74 at 30ms for 10ms store-fork all");
+            "74 at 30ms for 10ms store-fork all",
+            "75 at 30ms for 10ms halt(persistent) one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

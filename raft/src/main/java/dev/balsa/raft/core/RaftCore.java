@@ -93,7 +93,12 @@ public final class RaftCore {
 
     /** Equivalent to stepping {@link Input.Tick} this many times. All skipped ticks must precede {@link #dueTick}. */
     public void skipTicks(long ticks) {
-        Check.that(ticks >= 0 && state.tick() + ticks < dueTick, "cannot skip a due tick", ticks, dueTick);
+        Check.that(
+                ticks >= 0 && state.tick() + ticks < dueTick,
+                "cannot skip {} ticks from tick {}: tick {} is due",
+                ticks,
+                state.tick(),
+                dueTick);
         state.advance(ticks);
     }
 
@@ -515,6 +520,13 @@ public final class RaftCore {
     /** Whether this replica knows that exactly this entry is committed. */
     public boolean isCommitted(long index, int term) {
         return index <= state.commitIndex() && index >= state.log.base().index() && state.log.termAt(index) == term;
+    }
+
+    /** The last entry that this replica knows to be committed, or the log's base. */
+    public EntryId lastCommitted() {
+        EntryId base = state.log.base();
+        long index = Math.min(state.commitIndex(), state.log.lastIndex());
+        return index <= base.index() ? base : new EntryId(index, state.log.termAt(index));
     }
 
     public long durableIndex() {
