@@ -310,8 +310,9 @@ public final class ReplicaLog implements PartitionLog {
         DiskState disk = yieldsLeadership
                 ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true, shared.hasShareReserve())
                 : shared;
-        return segments.corruption().isEmpty()
-                        && !corruptionSuspected
+        // The suspicion is read first, since the scrubber ends it only after it has published its findings.
+        return !corruptionSuspected
+                        && segments.corruption().isEmpty()
                         && !compacted.isCorrupt()
                         && missingCompactedOffset() == 0
                 ? disk

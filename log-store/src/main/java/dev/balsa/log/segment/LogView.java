@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -8,19 +9,53 @@ import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable view of all segments of a log, published atomically by the writer.
+ * An immutable view of all segments of a log, published atomically by the writer. A view without corruption has the
+ * terms and the index of every entry.
  *
  * @param closed oldest first
  * @param active null before the first append
+ * @param corruption the unrepaired ranges
  */
-record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentPosition end) {
+record LogView(
+        List<ClosedSegment> closed, @Nullable ActiveView active, SegmentPosition end, List<CorruptRange> corruption) {
     LogView {
         closed = List.copyOf(closed);
+        corruption = List.copyOf(corruption);
+    }
+
+    /** Returns a copy in which the closed segment with the same path is replaced. */
+    LogView with(ClosedSegment changed) {
+        List<ClosedSegment> segments = closed.stream()
+                .map(segment -> segment.path().equals(changed.path()) ? changed : segment)
+                .toList();
+        return new LogView(segments, active, end, corruption);
+    }
+
+    LogView withCorruption(List<CorruptRange> added) {
+        return new LogView(
+                closed,
+                active,
+                end,
+                Stream.concat(corruption.stream(), added.stream()).toList());
+    }
+
+    LogView withoutCorruption(Predicate<CorruptRange> removed) {
+        return new LogView(
+                closed,
+                active,
+                end,
+                corruption.stream().filter(removed.negate()).toList());
+    }
+
+    boolean isCorrupt(Path file) {
+        return corruption.stream().anyMatch(range -> range.file().equals(file));
     }
 
     LogPrefix prefix() {

@@ -85,12 +85,12 @@ final class SegmentDirectory {
     }
 
     @Nullable
-    SparseIndex cachedIndex(Path log) {
-        return pool.indexes.get(this, log);
+    SparseIndex cachedIndex(ClosedSegment segment) {
+        return pool.indexes.get(this, segment);
     }
 
-    void cacheIndex(Path log, SparseIndex index) {
-        pool.indexes.put(this, log, index);
+    void cacheIndex(ClosedSegment segment, SparseIndex index) {
+        pool.indexes.put(this, segment, index);
         if (closed) {
             pool.indexes.invalidateAll(this);
         }

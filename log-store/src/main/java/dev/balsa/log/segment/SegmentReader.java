@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Finds and reads entries in the segments of one log. Thread-safe. */
 final class SegmentReader {
@@ -23,12 +24,12 @@ final class SegmentReader {
     private static final int MAX_SHARE_RUN_BYTES = 16 << 10;
 
     private final SegmentDirectory directory;
-    private final CorruptRanges corruption;
+    private final Supplier<List<CorruptRange>> corruption;
 
     /** Rebuilt indexes by segment number, until the writer persists them. */
     private final ConcurrentSkipListMap<Long, IndexFile> rebuiltIndexes = new ConcurrentSkipListMap<>();
 
-    SegmentReader(SegmentDirectory directory, CorruptRanges corruption) {
+    SegmentReader(SegmentDirectory directory, Supplier<List<CorruptRange>> corruption) {
         this.directory = directory;
         this.corruption = corruption;
     }
@@ -63,7 +64,7 @@ final class SegmentReader {
      */
     private void skipCorruptRanges(FrameCursor cursor, ReadableSegment segment, Predicate<EntryHeader> mayStartAt)
             throws IOException {
-        for (CorruptRange range : corruption.ranges()) {
+        for (CorruptRange range : corruption.get()) {
             long position = range.endPosition();
             if (range.file().equals(segment.path())
                     && position > cursor.position()
@@ -132,18 +133,18 @@ final class SegmentReader {
     }
 
     /**
-     * Persists rebuilt indexes; returns whether any was written. Writer only.
-     *
-     * @param startNumber number of the oldest segment. Indexes that a late reader rebuilt for older ones are
-     *     dropped, since their files would leak
+     * Persists rebuilt indexes; returns whether any was written. Writer only. Drops those that a late reader rebuilt
+     * for a segment that has since been deleted or repaired.
      */
-    boolean writeRebuiltIndexes(long startNumber, SmallFile.Syncer syncer) throws IOException {
-        rebuiltIndexes.headMap(startNumber).clear();
+    boolean writeRebuiltIndexes(LogView log, SmallFile.Syncer syncer) throws IOException {
         boolean written = false;
         for (Map.Entry<Long, IndexFile> each : rebuiltIndexes.entrySet()) {
-            each.getValue().write(directory.io, directory.index(each.getKey()), syncer);
+            if (log.segmentAt(directory.log(each.getKey())) instanceof ClosedSegment current
+                    && current.summary().equals(each.getValue().summary())) {
+                each.getValue().write(directory.io, directory.index(each.getKey()), syncer);
+                written = true;
+            }
             rebuiltIndexes.remove(each.getKey(), each.getValue());
-            written = true;
         }
         return written;
     }
@@ -217,7 +218,7 @@ final class SegmentReader {
     }
 
     private SparseIndex loadIndex(ClosedSegment segment) throws IOException {
-        SparseIndex cached = directory.cachedIndex(segment.path());
+        SparseIndex cached = directory.cachedIndex(segment);
         if (cached != null) {
             return cached;
         }
@@ -225,7 +226,7 @@ final class SegmentReader {
         IndexFile file = IndexFile.read(directory.io, directory.index(segment.number()));
         SparseIndex index =
                 file != null && file.summary().equals(segment.summary()) ? file.index() : rebuildIndex(segment);
-        directory.cacheIndex(segment.path(), index);
+        directory.cacheIndex(segment, index);
         return index;
     }
 
@@ -235,8 +236,9 @@ final class SegmentReader {
         boolean intact = new SegmentScan(directory, segment.path(), stats, summary.end(segment.number()))
                 .run()
                 .isEmpty();
-        // The index of a corrupt segment lacks rows; if persisted, it would appear valid after the repair.
-        if (intact) {
+        // The index of a corrupt segment lacks rows; if persisted, it would appear valid after the repair. A summary
+        // without a checksum may lack terms, even if the bytes have just been repaired.
+        if (intact && summary.logChecksum() != 0) {
             rebuiltIndexes.put(segment.number(), new IndexFile(summary, stats.index()));
         }
         return stats.index();

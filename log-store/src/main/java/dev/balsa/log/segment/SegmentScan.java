@@ -56,7 +56,7 @@ final class SegmentScan {
         if (!complete) {
             String cause = "the file holds entries up to " + stats.lastIndex() + "@" + stats.lastTerm() + " and offset "
                     + stats.nextOffset() + ", not up to " + last + " and offset " + end.nextOffset();
-            skipTo(end.filePosition(), last, end.nextOffset(), cause);
+            skipTo(end.filePosition(), last.index(), end.nextOffset(), last, cause);
         }
         stats.endAt(end);
         return corruption;
@@ -97,7 +97,8 @@ final class SegmentScan {
                 && corrupt.term() >= stats.lastTerm();
         if (corrupt != null && payloadOnly) {
             long resumePosition = from + corrupt.lengthBytes();
-            skipTo(resumePosition, new EntryId(corrupt.index(), corrupt.term()), corrupt.nextOffset(), cause);
+            EntryId id = new EntryId(corrupt.index(), corrupt.term());
+            skipTo(resumePosition, id.index(), corrupt.nextOffset(), id, cause);
             cursor.moveTo(resumePosition, corrupt.index() + 1, corrupt.nextOffset());
             return;
         }
@@ -105,13 +106,12 @@ final class SegmentScan {
         for (long at = from + 1; at < searchEnd; at++) {
             EntryHeader header = validHeaderAt(cursor, at);
             if (header != null && isResyncPoint(cursor, at, header)) {
-                // Whether a term began inside the range is unknown; the range is unreadable in any case.
-                skipTo(at, new EntryId(header.index() - 1, stats.lastTerm()), header.baseOffset(), cause);
+                skipTo(at, header.index() - 1, header.baseOffset(), new EntryId(header.index(), header.term()), cause);
                 cursor.moveTo(at, header.index(), header.baseOffset());
                 return;
             }
         }
-        skipTo(end.filePosition(), last, end.nextOffset(), cause);
+        skipTo(end.filePosition(), last.index(), end.nextOffset(), last, cause);
         cursor.moveTo(end.filePosition(), last.index() + 1, end.nextOffset());
     }
 
@@ -149,9 +149,9 @@ final class SegmentScan {
         }
     }
 
-    private void skipTo(long resumePosition, EntryId skipped, long nextOffset, String cause) {
-        corruption.add(new CorruptRange(
-                path, stats.position(), resumePosition, stats.lastIndex() + 1, skipped.index(), cause));
-        stats.skipTo(resumePosition, skipped.index(), skipped.term(), nextOffset);
+    private void skipTo(long resumePosition, long lastIndex, long nextOffset, EntryId known, String cause) {
+        corruption.add(
+                new CorruptRange(path, stats.position(), resumePosition, stats.lastIndex() + 1, lastIndex, cause));
+        stats.skipTo(resumePosition, lastIndex, nextOffset, known);
     }
 }

@@ -34,10 +34,10 @@ final class SegmentScrub {
     record Step(long bytes, @Nullable ReadableSegment corrupt) {}
 
     /** Verifies about {@code maxBytes}, skipping segments already known to be corrupt. */
-    Step step(LogView view, CorruptRanges known, int maxBytes) throws IOException {
+    Step step(LogView view, int maxBytes) throws IOException {
         for (int i = 0; i < view.size(); i++) {
             ReadableSegment segment = view.segment(i);
-            if (segment.header().baseIndex() < baseIndex || known.affects(segment.path())) {
+            if (segment.header().baseIndex() < baseIndex || view.isCorrupt(segment.path())) {
                 continue;
             }
             try {

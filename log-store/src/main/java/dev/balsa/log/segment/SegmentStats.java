@@ -95,15 +95,26 @@ final class SegmentStats {
         lastAppendTimeMs = Math.max(lastAppendTimeMs, entry.appendTimeMs());
     }
 
-    /** Skips corrupt entries of which only the end is known. */
-    void skipTo(long position, long lastIndex, int lastTerm, long nextOffset) {
-        if (lastTerm != this.lastTerm) {
-            terms = with(terms, new TermStart(lastIndex, lastTerm, nextOffset));
+    /**
+     * Skips corrupt entries of which only the end is known.
+     *
+     * @param known the last of them, or else the entry after them. Terms never decrease, so those of the entries before
+     *     it are known only if the term has not changed
+     */
+    void skipTo(long position, long lastIndex, long nextOffset, EntryId known) {
+        long firstIndex = this.lastIndex + 1;
+        if (known.term() != lastTerm && known.index() != firstIndex) {
+            if (known.index() > firstIndex) {
+                terms = with(terms, new TermStart(firstIndex, EntryId.UNKNOWN_TERM, this.nextOffset));
+            }
+            terms = with(terms, new TermStart(known.index(), known.term(), nextOffset));
+        } else if (known.term() != lastTerm || (terms.isEmpty() && firstIndex <= lastIndex)) {
+            terms = with(terms, new TermStart(firstIndex, known.term(), this.nextOffset));
         }
         this.corrupt = true;
         this.position = position;
         this.lastIndex = lastIndex;
-        this.lastTerm = lastTerm;
+        this.lastTerm = known.term();
         this.lastKind = 0;
         this.nextOffset = nextOffset;
     }

@@ -31,7 +31,6 @@ public final class SegmentedLog implements AutoCloseable {
     private final RaftGroupId group;
     private final SegmentReader reader;
     private final SegmentScrub scrub;
-    private final CorruptRanges corruption;
 
     /** Rolled but not forced, oldest first. Writer only, as is everything below but {@code view}. */
     private final ArrayDeque<ActiveSegment> rolled = new ArrayDeque<>();
@@ -50,13 +49,12 @@ public final class SegmentedLog implements AutoCloseable {
             SegmentDirectory directory, RaftGroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
-        this.corruption = new CorruptRanges(opened.corruption());
-        this.reader = new SegmentReader(directory, corruption);
+        this.reader = new SegmentReader(directory, this::corruption);
         this.scrub = new SegmentScrub(directory);
         this.active = opened.active();
         this.directoryChanged = opened.directoryChanged();
         this.manifestStale = opened.manifestStale();
-        this.view = new LogView(opened.closed(), active == null ? null : active.view(), end);
+        this.view = new LogView(opened.closed(), active == null ? null : active.view(), end, opened.corruption());
     }
 
     /**
@@ -132,7 +130,7 @@ public final class SegmentedLog implements AutoCloseable {
                 continue;
             }
             appender.append(segment, entries.subList(from, from + count));
-            view = new LogView(view.closed(), segment.view(), segment.end());
+            view = new LogView(view.closed(), segment.view(), segment.end(), view.corruption());
             from += count;
         }
     }
@@ -191,7 +189,7 @@ public final class SegmentedLog implements AutoCloseable {
                 directoryChanged = true;
             }
         }
-        if (reader.writeRebuiltIndexes(view.startNumber(), this::forceFile)) {
+        if (reader.writeRebuiltIndexes(view, this::forceFile)) {
             directoryChanged = true;
         }
         if (manifestStale) {
@@ -256,9 +254,9 @@ public final class SegmentedLog implements AutoCloseable {
         }
         List<ClosedSegment> removed = closed.subList(0, count);
         retired.addAll(removed);
-        corruption.removeIf(
-                range -> removed.stream().anyMatch(segment -> segment.path().equals(range.file())));
-        view = new LogView(closed.subList(count, closed.size()), view.active(), view.end());
+        view = new LogView(closed.subList(count, closed.size()), view.active(), view.end(), view.corruption())
+                .withoutCorruption(range ->
+                        removed.stream().anyMatch(segment -> segment.path().equals(range.file())));
         manifestStale = true;
         return true;
     }
@@ -332,7 +330,7 @@ public final class SegmentedLog implements AutoCloseable {
 
     /** The unrepaired corrupt ranges; empty if healthy. */
     public List<CorruptRange> corruption() {
-        return corruption.ranges();
+        return view.corruption();
     }
 
     /**
@@ -343,10 +341,10 @@ public final class SegmentedLog implements AutoCloseable {
      */
     public long scrub(int maxBytes) throws IOException {
         requireUsable();
-        SegmentScrub.Step step = scrub.step(view, corruption, maxBytes);
+        SegmentScrub.Step step = scrub.step(view, maxBytes);
         ReadableSegment found = step.corrupt();
         if (found != null) {
-            corruption.add(SegmentScrub.locate(directory, found, newStats(found), view.end()));
+            view = view.withCorruption(SegmentScrub.locate(directory, found, newStats(found), view.end()));
         }
         repairHeaders();
         return step.bytes();
@@ -356,7 +354,7 @@ public final class SegmentedLog implements AutoCloseable {
     public boolean hasUnreportedMissingFile() throws IOException {
         for (int i = 0; i < view.size(); i++) {
             Path path = view.segment(i).path();
-            if (!corruption.affects(path) && !directory.io.exists(path)) {
+            if (!view.isCorrupt(path) && !directory.io.exists(path)) {
                 return true;
             }
         }
@@ -373,7 +371,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     private void repairHeaders() throws IOException {
-        for (CorruptRange range : corruption.ranges()) {
+        for (CorruptRange range : view.corruption()) {
             if (range.position() == 0 && range.lastIndex() < range.firstIndex()) {
                 repair(range, List.of());
             }
@@ -381,8 +379,8 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Durably overwrites corrupt entries with copies from a peer. Rebuilds the segment's summary and index once it is
-     * fully repaired.
+     * Durably overwrites corrupt entries with copies from a peer. A segment's last corrupt range disappears in the
+     * same step in which its rebuilt terms and index appear.
      *
      * @param entries verified entries: a prefix of a range in {@link #corruption}, or all of it
      * @return the remaining corrupt ranges
@@ -391,10 +389,10 @@ public final class SegmentedLog implements AutoCloseable {
     public List<CorruptRange> repair(List<Entry> entries) throws IOException {
         requireUsable();
         long firstIndex = entries.isEmpty() ? 0 : entries.getFirst().index();
-        for (CorruptRange range : corruption.ranges()) {
+        for (CorruptRange range : view.corruption()) {
             if (range.firstIndex() == firstIndex && range.lastIndex() >= firstIndex) {
                 repair(range, entries);
-                return corruption.ranges();
+                return view.corruption();
             }
         }
         throw new IllegalArgumentException(
@@ -404,50 +402,67 @@ public final class SegmentedLog implements AutoCloseable {
     private void repair(CorruptRange range, List<Entry> entries) throws IOException {
         ReadableSegment segment = view.segmentAt(range.file());
         if (segment == null) {
-            corruption.removeIf(range::equals);
+            view = view.withoutCorruption(range::equals);
             return;
         }
         if (active != null && active.path().equals(range.file())) {
             active.force(this::forceFile);
         }
-        corruption.onRepaired(range, SegmentRepair.write(directory, segment, range, entries, this::forceFile));
-        if (!corruption.affects(range.file())) {
-            rebuildAfterRepair(segment);
+        CorruptRange rest = SegmentRepair.write(directory, segment, range, entries, this::forceFile);
+        LogView repaired = view.withoutCorruption(range::equals);
+        if (rest != null) {
+            view = repaired.withCorruption(List.of(rest));
+        } else if (repaired.isCorrupt(range.file())) {
+            view = repaired;
+        } else {
+            rebuildAfterRepair(segment, repaired);
         }
     }
 
-    /** Rescans a repaired segment and rebuilds its summary and index. */
-    private void rebuildAfterRepair(ReadableSegment segment) throws IOException {
+    /**
+     * Rescans a repaired segment, and publishes its summary and index.
+     *
+     * @param repaired the unpublished view without the segment's corruption
+     */
+    private void rebuildAfterRepair(ReadableSegment segment, LogView repaired) throws IOException {
         SegmentStats stats = newStats(segment);
         List<CorruptRange> found =
                 SegmentScrub.locate(directory, SegmentRepair.withActualLength(directory, segment), stats, view.end());
         if (!found.isEmpty()) {
-            corruption.add(found);
+            view = repaired.withCorruption(found);
             return;
         }
         switch (segment) {
             case ActiveView ignored -> {
-                ActiveSegment repaired = ActiveSegment.reopened(directory, segment.path(), stats, 0);
-                active = repaired;
-                view = new LogView(view.closed(), repaired.view(), view.end());
+                ActiveSegment reopened = ActiveSegment.reopened(directory, segment.path(), stats, 0);
+                active = reopened;
+                view = new LogView(repaired.closed(), reopened.view(), repaired.end(), repaired.corruption());
             }
-            case ClosedSegment closed -> {
+            case ClosedSegment ignored -> {
                 SegmentSummary summary = stats.summary()
                         .withFile(stats.position(), FileChecksum.of(directory, segment.path(), stats.position()));
-                new IndexFile(summary, stats.index())
-                        .write(directory.io, directory.index(segment.number()), this::forceFile);
-                directory.cacheIndex(segment.path(), stats.index());
-                List<ClosedSegment> segments = new ArrayList<>(view.closed());
-                segments.set(segments.indexOf(closed), new ClosedSegment(segment.path(), summary, null));
-                view = new LogView(segments, view.active(), view.end());
+                // Before the index file, which a full disk may refuse.
+                view = repaired.with(new ClosedSegment(segment.path(), summary, stats.index()));
                 manifestStale = true;
                 directoryChanged = true;
+                new IndexFile(summary, stats.index())
+                        .write(directory.io, directory.index(segment.number()), this::forceFile);
+                onIndexWritten(segment.path(), summary, stats.index());
                 force();
             }
         }
     }
 
-    /** The first entry of each term, oldest first, starting at {@link #firstIndex} even if its term began earlier. */
+    private void onIndexWritten(Path path, SegmentSummary summary, SparseIndex index) {
+        ClosedSegment segment = new ClosedSegment(path, summary, null);
+        directory.cacheIndex(segment, index);
+        view = view.with(segment);
+    }
+
+    /**
+     * The first entry of each term, oldest first, starting at {@link #firstIndex} even if its term began earlier.
+     * Entries that were corrupt when the log was opened may have {@link EntryId#UNKNOWN_TERM}.
+     */
     public List<EntryId> terms() {
         return view.terms();
     }
@@ -534,7 +549,7 @@ public final class SegmentedLog implements AutoCloseable {
         return view.maxTimestampMs(fromOffset);
     }
 
-    /** The term of the record at an offset, or 0 if it is in no segment. */
+    /** The term of the record at an offset, or 0 if it is in no segment or the term is unknown. */
     public int termAtOffset(long offset) {
         return view.termAtOffset(offset);
     }
@@ -567,7 +582,7 @@ public final class SegmentedLog implements AutoCloseable {
             segments.add(full.closedView());
         }
         active = next;
-        view = new LogView(segments, next.view(), next.end());
+        view = new LogView(segments, next.view(), next.end(), view.corruption());
     }
 
     /** Fsyncs a rolled segment and, unless it is corrupt, writes its index file. */
@@ -580,10 +595,7 @@ public final class SegmentedLog implements AutoCloseable {
         SegmentSummary summary = segment.finalSummary();
         segment.writeIndex(summary, this::forceFile);
         directoryChanged = true;
-        directory.cacheIndex(segment.path(), segment.index());
-        List<ClosedSegment> segments = new ArrayList<>(view.closed());
-        segments.set(segments.size() - rolled.size(), new ClosedSegment(segment.path(), summary, null));
-        view = new LogView(segments, view.active(), view.end());
+        onIndexWritten(segment.path(), summary, segment.index());
     }
 
     private ReadableSegment segmentWith(long index) throws IOException {

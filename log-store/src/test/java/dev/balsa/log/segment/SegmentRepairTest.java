@@ -1,12 +1,15 @@
 package dev.balsa.log.segment;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.io.FileHandle;
@@ -16,13 +19,16 @@ import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a peer's entries restore a corrupt log byte for byte. */
 class SegmentRepairTest extends CorruptibleLogFixture {
@@ -46,6 +52,7 @@ class SegmentRepairTest extends CorruptibleLogFixture {
                 continue;
             }
             int segments = log.extents().size();
+            assertNoTermIsGuessed(context);
             repairAll(chaos, context);
             assertReadsAll();
             assertEquals(terms, log.terms(), context);
@@ -118,6 +125,87 @@ class SegmentRepairTest extends CorruptibleLogFixture {
         reopen();
         assertEquals(List.of(), log.corruption());
         assertReadsAll();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repair_takes_effect_in_one_step(boolean isActive) throws IOException {
+        while (log.terms().getLast().index() < log.end().lastIndex()) {
+            append(1);
+        }
+        append(1);
+        locate();
+        List<EntryId> terms = log.terms();
+        loseTerms(isActive ? activeFile() : closedFile(2));
+        Set<String> seen = new LinkedHashSet<>();
+        Runnable observer = () -> seen.add((log.corruption().isEmpty() ? "intact" : "corrupt")
+                + (log.terms().equals(terms) ? " with terms" : " without terms"));
+        disk.fail("never", 1, _ -> {
+            observer.run();
+            return false;
+        });
+        repairKnown(random);
+        observer.run();
+        assertEquals(List.of("corrupt without terms", "intact with terms"), List.copyOf(seen));
+    }
+
+    @Test
+    void repair_has_its_terms_although_the_index_file_cannot_be_written() throws IOException {
+        List<EntryId> terms = log.terms();
+        loseTerms(closedFile(2));
+        disk.fail("No space left on device", 1, attempt -> attempt.operation() == DiskOperation.CREATE);
+        assertThrows(IOException.class, () -> repairKnown(random));
+        assertEquals(List.of(), log.corruption());
+        assertEquals(terms, log.terms());
+        assertReadsAll();
+    }
+
+    @Test
+    void reader_that_overlaps_a_repair_leaves_no_outdated_index_file() throws IOException {
+        Path file = closedFile(2);
+        byte[] index = disk.content(indexOf(file));
+        long firstIndex = loseTerms(file);
+        repairAtNextUseOf(indexOf(file));
+        assertTrue(isReadable(firstIndex));
+        log.force();
+        assertArrayEquals(index, disk.content(indexOf(file)));
+    }
+
+    /** Repairs the log inside another call, as a second thread would. */
+    private void repairAtNextUseOf(Path file) {
+        boolean[] hasRepaired = {false};
+        disk.fail("never", 1, attempt -> {
+            if (attempt.path().equals(file) && !hasRepaired[0]) {
+                hasRepaired[0] = true;
+                assertDoesNotThrow(() -> repairKnown(random));
+            }
+            return false;
+        });
+    }
+
+    /** Reopens the log with none of this file's entries readable, and returns the index of the first. */
+    private long loseTerms(Path file) throws IOException {
+        Location first = locations.values().stream()
+                .filter(location -> location.file().equals(file))
+                .findFirst()
+                .orElseThrow();
+        disk.corrupt(file, first.position(), new byte[disk.content(file).length - (int) first.position()]);
+        disk.loseEnd(indexOf(file), 0);
+        disk.delete(SegmentNames.manifest(DIRECTORY));
+        reopen();
+        return first.entry().index();
+    }
+
+    private void assertNoTermIsGuessed(String context) {
+        List<EntryId> starts = log.terms();
+        for (Entry entry : entries) {
+            int term = starts.stream()
+                    .filter(start -> start.index() <= entry.index())
+                    .reduce((_, later) -> later)
+                    .orElseThrow()
+                    .term();
+            assertTrue(term == entry.term() || term == EntryId.UNKNOWN_TERM, () -> context + ": " + entry);
+        }
     }
 
     @Test

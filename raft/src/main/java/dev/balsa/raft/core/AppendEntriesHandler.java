@@ -24,7 +24,7 @@ final class AppendEntriesHandler {
         // match.
         if (request.prevIndex() < log.base().index()) {
             position = entriesBeforeLog(log, request);
-        } else if (request.prevIndex() > log.lastIndex() || log.termAt(request.prevIndex()) != request.prevTerm()) {
+        } else if (request.prevIndex() > log.lastIndex() || !log.matches(request.prevIndex(), request.prevTerm())) {
             reject(state, leader, request, out);
             return;
         } else {
@@ -80,7 +80,7 @@ final class AppendEntriesHandler {
     }
 
     private static boolean contains(LogView log, Entry entry) {
-        return entry.index() <= log.lastIndex() && log.termAt(entry.index()) == entry.term();
+        return entry.index() <= log.lastIndex() && log.matches(entry.index(), entry.term());
     }
 
     private static void reject(GroupState state, ReplicaId leader, AppendEntries request, Effects out) {

@@ -91,7 +91,7 @@ final class InstallSnapshotHandler {
         if (id.index() > log.lastIndex()) {
             return false;
         }
-        boolean isSame = log.termAt(id.index()) == id.term();
+        boolean isSame = log.matches(id.index(), id.term());
         Check.that(
                 isSame || id.index() > state.commitIndex(),
                 "leader's snapshot conflicts with a committed entry",

@@ -58,6 +58,9 @@ final class Replicator {
             snapshots.begin(peer, out);
             return;
         }
+        if (awaitsRepair(peer.nextIndex() - 1, out)) {
+            return;
+        }
         while (peer.nextIndex() <= log.lastIndex() && peer.window.hasCapacity(state.settings.maxInFlightBytes())) {
             if (peer.nextIndex() < log.firstIndexInMemory()) {
                 read(peer, out);
@@ -121,7 +124,9 @@ final class Replicator {
     private void checkForGap(PeerProgress peer, Effects out) {
         out.mark("gap-check-sent");
         long prevIndex = peer.nextIndex() - 1;
-        out.send(peer.id, appendRequest(peer, prevIndex, List.of()));
+        if (!awaitsRepair(prevIndex, out)) {
+            out.send(peer.id, appendRequest(peer, prevIndex, List.of()));
+        }
     }
 
     /**
@@ -130,7 +135,8 @@ final class Replicator {
      */
     void sendCommit(PeerProgress peer, Effects out) {
         if (peer.awaitsCommit(state.commitIndex())
-                && peer.matchIndex() >= state.log.base().index()) {
+                && peer.matchIndex() >= state.log.base().index()
+                && !awaitsRepair(peer.matchIndex(), out)) {
             out.send(peer.id, appendRequest(peer, peer.matchIndex(), List.of()));
         }
     }
@@ -168,9 +174,9 @@ final class Replicator {
     /** Backtracks by a whole term per rejection (Raft paper, section 5.3). */
     private long nextProbeIndex(AppendRejected rejection) {
         LogView log = state.log;
-        int ownTerm = log.termAt(rejection.rejectedPrevIndex());
+        long prevIndex = rejection.rejectedPrevIndex();
         int conflictTerm = rejection.conflictTerm();
-        if (conflictTerm > 0 && conflictTerm < ownTerm) {
+        if (conflictTerm > 0 && log.isTermKnown(prevIndex) && conflictTerm < log.termAt(prevIndex)) {
             long lastOfTerm = log.lastIndexOfTerm(conflictTerm);
             if (lastOfTerm >= 0) {
                 return lastOfTerm + 1;
@@ -216,7 +222,7 @@ final class Replicator {
         for (Entry entry : entries) {
             Check.that(entry.index() == index, "entry read from storage has an unexpected index", entry.index(), index);
             Check.that(
-                    entry.term() == state.log.termAt(index),
+                    state.log.matches(index, entry.term()),
                     "entry read from storage has an unexpected term",
                     index,
                     entry.term());
@@ -232,12 +238,24 @@ final class Replicator {
         }
         peer.pauseProbing(rounds.latestPeriodic());
         long prevIndex = peer.nextIndex() - 1;
+        if (awaitsRepair(prevIndex, out)) {
+            return;
+        }
         List<Entry> entries = List.of();
         if (withEntries && prevIndex < log.lastIndex() && peer.nextIndex() >= log.firstIndexInMemory()) {
             entries = DiskAdmission.nextFor(peer, state, out);
         }
         out.send(peer.id, appendRequest(peer, prevIndex, entries));
         trackInFlight(peer, entries);
+    }
+
+    /** Whether no request can follow this entry, because its term is unknown. Each heartbeat round tries again. */
+    private boolean awaitsRepair(long prevIndex, Effects out) {
+        boolean isUnknown = !state.log.isTermKnown(prevIndex);
+        if (isUnknown) {
+            out.mark("append-withheld-by-unknown-term");
+        }
+        return isUnknown;
     }
 
     private void sendEntries(PeerProgress peer, List<Entry> entries, Effects out) {

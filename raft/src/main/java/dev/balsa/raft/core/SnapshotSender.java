@@ -60,7 +60,7 @@ final class SnapshotSender {
                 id.index(),
                 state.commitIndex());
         Check.that(
-                state.log.termAt(id.index()) == id.term(),
+                state.log.matches(id.index(), id.term()),
                 "snapshot term does not match the log",
                 id.index(),
                 id.term());

@@ -121,25 +121,41 @@ public final class LogView {
         return window.get(index);
     }
 
-    /** Term of the entry at an index from the base to the last one. */
+    /** Term of the entry at an index from the base to the last one. It must be {@link #isTermKnown known}. */
     public int termAt(long index) {
         Check.that(index <= lastIndex, "index after the end of the log", index, lastIndex);
         return terms.termAt(index);
     }
 
+    /** False for an entry that was corrupt at startup, unless its neighbors imply its term. It is committed. */
+    public boolean isTermKnown(long index) {
+        return terms.isKnown(index);
+    }
+
     /**
-     * Corrects the terms of entries that were unreadable at startup. Until then each is assumed to have the last known
-     * preceding term.
+     * Whether the entry at this index, from the base to the last one, is the one that a leader or storage has with this
+     * term. An entry with an unknown term always is, because it is committed.
+     */
+    public boolean matches(long index, int term) {
+        Check.that(index <= lastIndex, "index after the end of the log", index, lastIndex);
+        return terms.matches(index, term);
+    }
+
+    /**
+     * Learns the terms of repaired entries.
      *
-     * @param termStarts the first entry of each term in the repaired segments
+     * @param termStarts the first entry of each term in the segments
      * @throws dev.balsa.raft.InvariantViolation if the terms are inconsistent with this log
      */
     public void repairTerms(List<EntryId> termStarts) {
+        terms.fillUnknown(termStarts);
         for (EntryId first : termStarts) {
             boolean isStored = first.index() > snapshot.id().index() && first.index() <= storedIndex;
-            if (isStored && first.term() != termAt(first.index())) {
-                terms.correct(first.index(), first.term());
-            }
+            Check.that(
+                    !isStored || first.term() == EntryId.UNKNOWN_TERM || matches(first.index(), first.term()),
+                    "repaired entry conflicts with the term boundaries",
+                    first.index(),
+                    first.term());
         }
     }
 

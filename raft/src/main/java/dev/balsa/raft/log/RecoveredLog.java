@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param hardState the last durable term and vote
  * @param base the snapshot before the first entry; {@link SnapshotMetadata#initial} if the log starts at 1
- * @param terms the first entry of each term after the base, oldest first
+ * @param terms the first entry of each term after the base, oldest first; see {@link EntryId#UNKNOWN_TERM}
  * @param configurations all configuration entries after the base, oldest first
  * @param tail all entries not in segments, and at least the last one that is, so that the last entry is in memory after
  *     any truncation. Contiguous; empty only if the log is empty or ends with {@code unreadable}

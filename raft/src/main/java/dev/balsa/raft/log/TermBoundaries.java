@@ -2,10 +2,14 @@ package dev.balsa.raft.log;
 
 import dev.balsa.raft.Check;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The first index of each term, like Kafka's leader epoch cache. Gives the term of any entry from memory, so finding
  * where a lagging follower diverges needs no disk read.
+ *
+ * <p>Corrupt entries may have {@link EntryId#UNKNOWN_TERM} until they are repaired. The base and the last entry never
+ * do.
  */
 public final class TermBoundaries {
     private EntryId base;
@@ -18,43 +22,56 @@ public final class TermBoundaries {
         this.base = base;
     }
 
-    /** Records the term of the next entry. */
+    /** Records the term of the next entry, which may be {@link EntryId#UNKNOWN_TERM}. */
     public void append(long index, int term) {
-        int lastTerm = lastTerm();
-        Check.that(term >= lastTerm, "entry terms must not decrease", term, lastTerm);
-        if (size > 0 && term == lastTerm) {
+        if (size > 0 && term == terms[size - 1]) {
             return;
         }
-        insert(size, index, term);
-    }
-
-    /**
-     * Raises the term of an entry whose term had been assumed from the preceding entries.
-     *
-     * @param index an index after the base
-     * @param term higher than {@link #termAt} and no higher than any known later term
-     */
-    public void correct(long index, int term) {
-        int next = boundaryOf(index) + 1;
-        boolean isConsistent = index > base.index() && term > termAt(index) && next < size && term <= terms[next];
-        Check.that(isConsistent, "corrected term is inconsistent with the log", index, term);
-        if (terms[next] == term) {
-            firstIndexes[next] = index;
-        } else {
-            insert(next, index, term);
-        }
-    }
-
-    private void insert(int at, long index, int term) {
+        int lastTerm = lastKnownTerm();
+        Check.that(term >= lastTerm || term == EntryId.UNKNOWN_TERM, "entry terms must not decrease", term, lastTerm);
         if (size == terms.length) {
             firstIndexes = Arrays.copyOf(firstIndexes, size * 2);
             terms = Arrays.copyOf(terms, size * 2);
         }
-        System.arraycopy(firstIndexes, at, firstIndexes, at + 1, size - at);
-        System.arraycopy(terms, at, terms, at + 1, size - at);
-        firstIndexes[at] = index;
-        terms[at] = term;
+        firstIndexes[size] = index;
+        terms[size] = term;
         size++;
+    }
+
+    private int lastKnownTerm() {
+        int at = size > 0 && terms[size - 1] == EntryId.UNKNOWN_TERM ? size - 2 : size - 1;
+        return at < 0 ? base.term() : terms[at];
+    }
+
+    /**
+     * Replaces the unknown terms by those in this list.
+     *
+     * @param starts the first entry of each term in storage, oldest first
+     */
+    public void fillUnknown(List<EntryId> starts) {
+        long[] oldIndexes = firstIndexes.clone();
+        int[] oldTerms = Arrays.copyOf(terms, size);
+        size = 0;
+        for (int at = 0; at < oldTerms.length; at++) {
+            if (oldTerms[at] == EntryId.UNKNOWN_TERM) {
+                appendRange(starts, oldIndexes[at], oldIndexes[at + 1]);
+            } else {
+                append(oldIndexes[at], oldTerms[at]);
+            }
+        }
+    }
+
+    private void appendRange(List<EntryId> starts, long fromIndex, long endIndex) {
+        int firstTerm = EntryId.UNKNOWN_TERM;
+        for (EntryId start : starts) {
+            firstTerm = start.index() <= fromIndex ? start.term() : firstTerm;
+        }
+        append(fromIndex, firstTerm);
+        for (EntryId start : starts) {
+            if (start.index() > fromIndex && start.index() < endIndex) {
+                append(start.index(), start.term());
+            }
+        }
     }
 
     /**
@@ -77,7 +94,7 @@ public final class TermBoundaries {
      */
     public void startAfter(EntryId newBase, long lastIndex) {
         Check.that(
-                termAt(newBase.index()) == newBase.term(),
+                matches(newBase.index(), newBase.term()),
                 "term of the new base does not match the log",
                 newBase.index());
         int at = boundaryOf(newBase.index());
@@ -105,10 +122,26 @@ public final class TermBoundaries {
         return size == 0 ? base.term() : terms[size - 1];
     }
 
-    /** Term of the entry at an index from the base to the last one; the caller knows where the log ends. */
+    /**
+     * Term of the entry at an index from the base to the last one; the caller knows where the log ends.
+     *
+     * @throws dev.balsa.raft.InvariantViolation if the term is unknown
+     */
     public int termAt(long index) {
         int at = boundaryOf(index);
+        Check.that(at < 0 || terms[at] != EntryId.UNKNOWN_TERM, "the term of a corrupt entry is unknown", index);
         return at < 0 ? base.term() : terms[at];
+    }
+
+    public boolean isKnown(long index) {
+        int at = boundaryOf(index);
+        return at < 0 || terms[at] != EntryId.UNKNOWN_TERM;
+    }
+
+    /** Whether the entry has this term, or an unknown one. */
+    public boolean matches(long index, int term) {
+        int at = boundaryOf(index);
+        return at < 0 ? term == base.term() : terms[at] == term || terms[at] == EntryId.UNKNOWN_TERM;
     }
 
     /** First index of the run of entries that have the same term as the one at {@code index}. */
@@ -118,12 +151,12 @@ public final class TermBoundaries {
     }
 
     /**
-     * The last index whose entry has this term, -1 if there is none.
+     * The last index whose entry is known to have this term, -1 if there is none.
      *
      * @param lastIndex the last index of the log
      */
     public long lastIndexOfTerm(int term, long lastIndex) {
-        for (int at = size - 1; at >= 0 && terms[at] >= term; at--) {
+        for (int at = size - 1; at >= 0 && (terms[at] >= term || terms[at] == EntryId.UNKNOWN_TERM); at--) {
             if (terms[at] == term) {
                 return at == size - 1 ? lastIndex : firstIndexes[at + 1] - 1;
             }

@@ -78,7 +78,7 @@ final class DiskStateMonitor {
         }
     }
 
-    /** The core assumes an earlier term for entries that were unreadable at startup, and as leader would send it. */
+    /** As leader, the core cannot replicate from entries that were corrupt at startup until it knows their terms. */
     private void reloadTermsIfRepaired(DiskState current) {
         if (current.isCorrupt()) {
             needsTermReload = true;

@@ -35,7 +35,10 @@ public interface GroupLog {
         return DiskState.HEALTHY;
     }
 
-    /** The first readable entry of each term in the segments, oldest first. Called after a repair. */
+    /**
+     * The first entry of each term in the segments, oldest first. Has no {@link EntryId#UNKNOWN_TERM} once {@link
+     * #diskState} has reported no corruption.
+     */
     List<EntryId> terms();
 
     /**

@@ -2,6 +2,7 @@ package dev.balsa.raft.log;
 
 import static dev.balsa.raft.log.TestEntries.entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.raft.InvariantViolation;
@@ -51,12 +52,12 @@ class LogViewTest {
 
     /** The entries of term 2 were unreadable at startup. */
     @Test
-    void correctsTermsAfterRepair() {
+    void learnsTermsAfterRepair() {
         LogView log = new LogView(
                 new RecoveredLog(
                         new HardState(3, null),
                         SnapshotMetadata.initial(Configuration.EMPTY),
-                        List.of(new EntryId(1, 1), new EntryId(4, 3)),
+                        List.of(new EntryId(1, 1), new EntryId(2, EntryId.UNKNOWN_TERM), new EntryId(4, 3)),
                         List.of(),
                         List.of(entry(4, 3, 10), entry(5, 3, 10)),
                         5,
@@ -64,7 +65,7 @@ class LogViewTest {
                         4,
                         null),
                 0);
-        assertEquals(1, log.termAt(3));
+        assertFalse(log.isTermKnown(3));
         log.repairTerms(List.of(new EntryId(1, 1), new EntryId(2, 2), new EntryId(4, 3)));
         assertEquals(1, log.termAt(1));
         assertEquals(2, log.termAt(3));

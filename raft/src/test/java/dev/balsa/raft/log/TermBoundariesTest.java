@@ -41,7 +41,7 @@ class TermBoundariesTest {
 
     /** Simulates startup with corruption: the terms of an unreadable range are unknown. */
     @Test
-    void correctsMissingTerms() {
+    void fillsUnknownTerms() {
         for (long seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);
             List<Integer> terms = new ArrayList<>();
@@ -52,31 +52,39 @@ class TermBoundariesTest {
             int to = from + random.nextInt(60 - from);
             TermBoundaries boundaries = new TermBoundaries(EntryId.ZERO);
             for (int at = 0; at < terms.size(); at++) {
-                if (at < from || at >= to) {
-                    boundaries.append(at + 1, terms.get(at));
-                }
+                boundaries.append(at + 1, at < from || at >= to ? terms.get(at) : EntryId.UNKNOWN_TERM);
             }
             for (int at = 0; at < terms.size(); at++) {
-                if (boundaries.termAt(at + 1) != terms.get(at)) {
-                    boundaries.correct(at + 1, terms.get(at));
-                }
+                assertEquals(at < from || at >= to, boundaries.isKnown(at + 1), "seed " + seed);
             }
+            boundaries.fillUnknown(terms.stream()
+                    .distinct()
+                    .map(term -> new EntryId(terms.indexOf(term) + 1, term))
+                    .toList());
             compare(boundaries, EntryId.ZERO, terms, seed);
         }
     }
 
     @Test
-    void rejectsInconsistentCorrections() {
+    void neverReturnsAnUnknownTerm() {
+        TermBoundaries boundaries = withUnknownTerms();
+        assertThrows(InvariantViolation.class, () -> boundaries.termAt(3));
+        assertEquals(2, boundaries.lastIndexOfTerm(2, 5));
+        assertEquals(-1, boundaries.lastIndexOfTerm(3, 5));
+    }
+
+    @Test
+    void rejectsRepairedTermsOutsideThoseOfTheNeighbors() {
+        assertThrows(InvariantViolation.class, () -> withUnknownTerms().fillUnknown(List.of(new EntryId(3, 1))));
+        assertThrows(InvariantViolation.class, () -> withUnknownTerms().fillUnknown(List.of(new EntryId(3, 5))));
+    }
+
+    private static TermBoundaries withUnknownTerms() {
         TermBoundaries boundaries = new TermBoundaries(EntryId.ZERO);
         boundaries.append(1, 2);
+        boundaries.append(3, EntryId.UNKNOWN_TERM);
         boundaries.append(5, 4);
-        assertThrows(InvariantViolation.class, () -> boundaries.correct(3, 1), "terms do not go down");
-        assertThrows(InvariantViolation.class, () -> boundaries.correct(3, 5), "a later entry has a lower term");
-        assertThrows(InvariantViolation.class, () -> boundaries.correct(6, 5), "the last term is known");
-        boundaries.correct(3, 3);
-        assertEquals(2, boundaries.termAt(2));
-        assertEquals(3, boundaries.termAt(4));
-        assertEquals(4, boundaries.termAt(5));
+        return boundaries;
     }
 
     private static void compare(TermBoundaries boundaries, EntryId base, List<Integer> terms, long seed) {
