@@ -65,7 +65,9 @@ public enum Feature {
     /** Objects are lost or hidden. Only with tiering or backups. */
     OBJECT_LOSS(0.4),
     /** Only with tiering or backups. */
-    STORE_FORK(0.45);
+    STORE_FORK(0.45),
+    /** Worker threads pause between file operations, while their event loop runs. */
+    WORKER_PAUSES(0.7);
 
     private final double probability;
 

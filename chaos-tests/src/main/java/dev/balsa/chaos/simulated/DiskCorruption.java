@@ -12,6 +12,7 @@ import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskCorruption {
     private static final int HEADER_BYTES = 128;
+    private static final double LOST_TERMS_PROBABILITY = 0.5;
     private static final long POLL_US = 50_000;
     private static final long ADVICE_INTERVAL_US = 3_000_000;
 
@@ -81,7 +83,69 @@ final class DiskCorruption {
 
     void run(PlannedFault planned, SimulatedMachine machine, Runnable done) {
         corrupted = machine;
+        Runnable over = () -> {
+            corrupted = null;
+            done.run();
+        };
         Randomness random = world.random("corruption-" + planned.id());
+        if (planned.fault().kind() == FaultKind.BIT_FLIP
+                && world.random("terms-" + planned.id()).chance(LOST_TERMS_PROBABILITY)) {
+            loseTerms(machine, random, () -> awaitRepair(machine, () -> rebuildAnother(machine, random, over)));
+        } else {
+            corruptAnyFiles(planned, machine, random, over);
+        }
+    }
+
+    /** Corrupts the first entry of a term in each segment, and empties the files that have the terms too. */
+    private void loseTerms(SimulatedMachine machine, Randomness random, Runnable then) {
+        // The journal would restore the entries until a start has replayed it.
+        supervisor.stop(machine.id(), SimulatedMachine::kill);
+        supervisor.release(machine.id());
+        awaitRepair(machine, () -> {
+            supervisor.stop(machine.id(), SimulatedMachine::kill);
+            try {
+                for (Path segment : files(machine, Files.SEGMENTS)) {
+                    loseTerm(machine, segment, random);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            supervisor.release(machine.id());
+            watchHealthAdvice(machine);
+            then.run();
+        });
+    }
+
+    private void loseTerm(SimulatedMachine machine, Path segment, Randomness random) throws IOException {
+        CrashFs disk = machine.disk();
+        List<Integer> starts = TermStarts.positions(disk.content(segment));
+        if (starts.isEmpty()) {
+            return;
+        }
+        int position = random.pick(starts) + random.nextInt(EntryFrame.HEADER_BYTES);
+        disk.flipBit(segment, position, random.nextInt(Byte.SIZE));
+        for (Path derived : List.of(indexOf(segment), segment.resolveSibling("manifest"))) {
+            if (disk.exists(derived)) {
+                disk.loseEnd(derived, 0);
+            }
+        }
+        world.coverage().count(Coverage.Event.TERM_STARTS_CORRUPTED);
+        world.trace().record(machine.host(), "disk", position, "term start in " + segment + " at " + position);
+    }
+
+    /** Only a peer without a log makes a repaired replica send its old entries. */
+    private void rebuildAnother(SimulatedMachine repaired, Randomness random, Runnable done) {
+        SimulatedMachine other =
+                random.pick(machines.stream().filter(one -> !one.equals(repaired)).toList());
+        replaceDisk(other, "broker " + repaired.id() + " has been repaired");
+        admin.whenHealthy(false, done);
+    }
+
+    private static Path indexOf(Path segment) {
+        return Path.of(segment.toString().replace(".log", ".idx"));
+    }
+
+    private void corruptAnyFiles(PlannedFault planned, SimulatedMachine machine, Randomness random, Runnable done) {
         List<Path> closed = files(machine, Files.PARTITIONS).stream()
                 .filter(file -> isImmutable(machine, file))
                 .toList();
@@ -174,7 +238,7 @@ final class DiskCorruption {
         return file.toString().endsWith(".compacted")
                 ? corrupt.contains(file.resolveSibling("compacted"))
                 : corrupt.contains(file.resolveSibling("manifest"))
-                        && corrupt.contains(Path.of(file.toString().replace(".log", ".idx")));
+                        && corrupt.contains(indexOf(file));
     }
 
     /** Follows the error message. The handler stays, because a later start may be the first to read a corrupt block. */
@@ -247,7 +311,6 @@ final class DiskCorruption {
                                 }
                                 checkRepaired(machine);
                                 countRepairs(machine);
-                                corrupted = null;
                                 done.run();
                             });
                         });

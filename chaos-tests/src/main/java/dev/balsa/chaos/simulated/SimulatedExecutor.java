@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * only one thread.
  */
 final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExecutorService {
-    private final SimulatedProcess process;
+    private final SimulatedThreads.Worker worker;
     private final LongSupplier delayUs;
     private int queued;
 
     /** @param delayUs delay before a task runs; tasks with equal delays run in submission order */
-    SimulatedExecutor(SimulatedProcess process, LongSupplier delayUs) {
-        this.process = process;
+    SimulatedExecutor(SimulatedThreads.Worker worker, LongSupplier delayUs) {
+        this.worker = worker;
         this.delayUs = delayUs;
     }
 
@@ -29,7 +29,7 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
     public void execute(Runnable task) {
         requireOpen();
         queued++;
-        process.in(delayUs.getAsLong(), () -> {
+        worker.in(delayUs.getAsLong(), () -> {
             queued--;
             task.run();
         });
@@ -53,7 +53,7 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
             task.run();
             return null;
         });
-        process.in(unit.toMicros(delay), scheduled::fire);
+        worker.in(unit.toMicros(delay), scheduled::fire);
         return scheduled;
     }
 
@@ -61,7 +61,7 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
     public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
         requireOpen();
         Task<V> scheduled = new Task<>(task);
-        process.in(unit.toMicros(delay), scheduled::fire);
+        worker.in(unit.toMicros(delay), scheduled::fire);
         return scheduled;
     }
 
@@ -79,7 +79,7 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
     }
 
     private void repeat(Task<@Nullable Void> periodic, Runnable task, long delayUs, long pauseUs) {
-        process.in(delayUs, () -> {
+        worker.in(delayUs, () -> {
             if (!periodic.isCancelled() && !isShutdown()) {
                 task.run();
                 repeat(periodic, task, pauseUs, pauseUs);

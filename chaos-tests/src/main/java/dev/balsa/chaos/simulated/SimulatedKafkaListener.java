@@ -28,7 +28,7 @@ record SimulatedKafkaListener(Server server) implements ListenerExtension.Bound 
             SimulatedNetwork network, SimulatedProcess process, Endpoint endpoint, ListenerDependencies dependencies)
             throws IOException {
         Consumer<Channel> listener =
-                KafkaListener.embedded(dependencies, new SimulatedExecutor(process, () -> HANDOVER_US));
+                KafkaListener.embedded(dependencies, new SimulatedExecutor(process::in, () -> HANDOVER_US));
         return new SimulatedKafkaListener(new SimulatedServer.Builder(
                         network, process, endpoint.toString(), endpoint.port())
                 .addService(ServerServiceDefinition.builder(WireConnection.SERVICE)

@@ -115,6 +115,7 @@ final class SimulatedMachine {
     private @Nullable Runnable afterCrash;
     private @Nullable Node node;
     private @Nullable SimulatedProcess process;
+    private @Nullable SimulatedThreads threads;
     private @Nullable SimulatedPlatform platform;
     private boolean hasJournal;
     private boolean isJournalDue;
@@ -401,25 +402,27 @@ final class SimulatedMachine {
         made[0] = new SimulatedProcess(world.queue(), host(), event -> run(made[0], event));
         process = made[0];
         node = null;
-        made[0].in(0, () -> open(made[0]));
-        scheduleBackgroundWork(made[0], BACKGROUND_INTERVAL_US);
+        SimulatedThreads workers = new SimulatedThreads(world, made[0]);
+        threads = workers;
+        made[0].in(0, () -> open(made[0], workers));
+        scheduleBackgroundWork(workers.worker("balsa-segments"));
     }
 
-    private void open(SimulatedProcess self) {
+    private void open(SimulatedProcess self, SimulatedThreads workers) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
         SimulatedPlatform runsOn =
-                new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener);
+                new SimulatedPlatform(world, network, self, workers, this::openState, seeds, objectStore, electionListener);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
                 world::nowNanos,
                 wallClock,
                 seeds::nextLong,
-                disk,
+                new PausingFiles(disk, workers),
                 () -> new UUID(seeds.nextLong(), seeds.nextLong()),
                 runsOn);
         try {
-            node = Node.start(settings(), dependencies, reason -> fatal = reason);
+            node = Node.start(settings(), dependencies, reason -> fatal = self.isDead() ? fatal : reason);
         } catch (IOException | ConfigException e) {
             fatal = FAILED_START + e;
         }
@@ -463,8 +466,9 @@ final class SimulatedMachine {
     private void run(SimulatedProcess self, Runnable event) {
         try {
             event.run();
-            if (!disk.isCut() && !self.isDead()) {
-                drainEventLoop(self);
+            // The process may have been frozen or killed during a pause of the event.
+            if (!disk.isCut() && !self.isDead() && !self.isFrozen()) {
+                drainEventLoop();
             }
         } catch (PowerCutException cut) {
             world.trace().count(id, "cut", 0);
@@ -525,7 +529,7 @@ final class SimulatedMachine {
         }
     }
 
-    private void drainEventLoop(SimulatedProcess self) {
+    private void drainEventLoop() {
         SimulatedPlatform runsOn = platform;
         MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
         if (loops == null) {
@@ -539,34 +543,36 @@ final class SimulatedMachine {
         }
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
-            scheduleJournalWrite(self);
+            scheduleJournalWrite();
         }
         isJournalIdle = false;
     }
 
     /** Schedules one fsync that makes all writes queued by then durable. */
-    private void scheduleJournalWrite(SimulatedProcess self) {
+    private void scheduleJournalWrite() {
         if (isJournalDue) {
             return;
         }
         isJournalDue = true;
-        self.in(random.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
+        SimulatedThreads.Worker journal = Objects.requireNonNull(threads).worker("balsa-journal");
+        journal.in(random.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
             isJournalDue = false;
-            isJournalIdle = true;
+            boolean hasWritten = false;
             for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
-                isJournalIdle &= !store.stepJournal();
+                hasWritten |= store.stepJournal();
             }
+            isJournalIdle = !hasWritten;
         });
     }
 
-    private void scheduleBackgroundWork(SimulatedProcess self, long delayUs) {
-        self.in(delayUs, () -> {
+    private void scheduleBackgroundWork(SimulatedThreads.Worker background) {
+        background.in(BACKGROUND_INTERVAL_US, () -> {
             Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::stepBackground);
             if (operationsAtStart >= 0 && node != null && node.isReady()) {
                 startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
                 operationsAtStart = -1;
             }
-            scheduleBackgroundWork(self, BACKGROUND_INTERVAL_US);
+            scheduleBackgroundWork(background);
         });
     }
 
@@ -613,7 +619,7 @@ final class SimulatedMachine {
             return;
         }
         afterExit.add(then);
-        self.in(0, () -> {
+        Objects.requireNonNull(threads).finishPauses(() -> {
             if (shutdown == null) {
                 disruptions++;
                 shutdown = new SimulatedShutdown(self, random, () -> crashBy(crashProbability));

@@ -51,6 +51,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
     private final SimulatedProcess process;
+    private final SimulatedThreads threads;
     private final StateStores state;
     private final Randomness random;
     private final @Nullable FaultyStore store;
@@ -62,6 +63,7 @@ final class SimulatedPlatform implements BrokerPlatform {
             SimulatedWorld world,
             SimulatedNetwork network,
             SimulatedProcess process,
+            SimulatedThreads threads,
             StateStores state,
             Randomness random,
             @Nullable FaultyStore store,
@@ -71,6 +73,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         this.world = world;
         this.network = network;
         this.process = process;
+        this.threads = threads;
         this.state = state;
         this.random = random;
     }
@@ -90,21 +93,21 @@ final class SimulatedPlatform implements BrokerPlatform {
 
     @Override
     public ScheduledExecutorService timer(String name) {
-        return new SimulatedExecutor(process, () -> HANDOVER_US);
+        return new SimulatedExecutor(threads.worker(name), () -> HANDOVER_US);
     }
 
     @Override
-    public ExecutorService workers(String name, int threads, int queued) {
+    public ExecutorService workers(String name, int size, int queued) {
         if (name.equals(DERIVED_STATE)) {
             return new InlineExecutor();
         }
         FaultyStore objects = store;
         if (objects != null && name.startsWith(OBJECT_STORE)) {
-            return new StoreWorkers(process, objects, name, threads, queued);
+            return new StoreWorkers(threads.worker(name), objects, name, size, queued);
         }
         LongSupplier delayUs =
                 name.startsWith(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
-        return new SimulatedExecutor(process, delayUs);
+        return new SimulatedExecutor(threads.worker(name), delayUs);
     }
 
     @Override

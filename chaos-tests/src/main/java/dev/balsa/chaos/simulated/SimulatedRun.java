@@ -98,6 +98,9 @@ public final class SimulatedRun {
         if (features.contains(Feature.SEGMENT_COPIES)) {
             cluster.addOptions(Map.of("replica.copy.min.lag.bytes", "1"));
         }
+        if (features.contains(Feature.WORKER_PAUSES)) {
+            world.pauses().enable(WorkerPauses.random(world.random("worker-pauses")));
+        }
         adminProcess = context.newProcess();
         admin = new SimulatedAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();

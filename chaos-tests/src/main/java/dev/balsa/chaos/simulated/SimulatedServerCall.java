@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.security.WrongPortLog.Listener;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -58,7 +59,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
                                 timeoutMs,
                                 TimeUnit.MILLISECONDS,
                                 network.world().ticker()),
-                        new SimulatedExecutor(process, () -> 0));
+                        new SimulatedExecutor(process::in, () -> 0));
     }
 
     /** @param timeoutMs the client's timeout, or 0 for none */

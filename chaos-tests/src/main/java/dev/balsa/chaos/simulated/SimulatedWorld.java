@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
  *
  * @param ticker simulated time source for gRPC deadlines
  */
-record SimulatedWorld(long seed, EventQueue queue, Trace trace, Coverage coverage, Deadline.Ticker ticker) {
+record SimulatedWorld(long seed, EventQueue queue, Trace trace, Coverage coverage, WorkerPauses pauses, Deadline.Ticker ticker) {
     static SimulatedWorld of(long seed, EventQueue queue, Trace trace) {
-        return new SimulatedWorld(seed, queue, trace, new Coverage(), new Deadline.Ticker() {
+        return new SimulatedWorld(seed, queue, trace, new Coverage(), new WorkerPauses(), new Deadline.Ticker() {
             @Override
             public long nanoTime() {
                 return TimeUnit.MICROSECONDS.toNanos(queue.nowUs());

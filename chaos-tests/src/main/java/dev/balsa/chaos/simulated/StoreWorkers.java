@@ -7,7 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** A bounded pool for work on the object store. A task takes no time, unless a call hangs and occupies its thread. */
 final class StoreWorkers extends ThreadlessExecutor {
-    private final SimulatedProcess process;
+    private final SimulatedThreads.Worker worker;
     private final FaultyStore store;
     private final boolean servesReads;
     private final boolean scrubs;
@@ -15,8 +15,8 @@ final class StoreWorkers extends ThreadlessExecutor {
     private final Deque<Runnable> queue = new ArrayDeque<>();
     private int idleThreads;
 
-    StoreWorkers(SimulatedProcess process, FaultyStore store, String name, int threads, int queueCapacity) {
-        this.process = process;
+    StoreWorkers(SimulatedThreads.Worker worker, FaultyStore store, String name, int threads, int queueCapacity) {
+        this.worker = worker;
         this.store = store;
         this.servesReads = name.equals("balsa-object-read-");
         this.scrubs = name.equals("balsa-object-scrub-");
@@ -30,7 +30,7 @@ final class StoreWorkers extends ThreadlessExecutor {
             throw new RejectedExecutionException("shut down or full");
         }
         store.bucket().coverage().count(Coverage.Event.REMOTE_READS, servesReads ? 1 : 0);
-        process.in(store.nextDelayUs(scrubs), () -> {
+        worker.in(store.nextDelayUs(scrubs), () -> {
             queue.add(task);
             runQueued();
         });
@@ -46,7 +46,7 @@ final class StoreWorkers extends ThreadlessExecutor {
         idleThreads--;
         store.bucket().coverage().count(Coverage.Event.FULL_STORE_POOLS, idleThreads == 0 ? 1 : 0);
         var _ = hang.end()
-                .thenRun(() -> process.in(0, () -> {
+                .thenRun(() -> worker.in(0, () -> {
                     hang.call().fail();
                     idleThreads++;
                     runQueued();

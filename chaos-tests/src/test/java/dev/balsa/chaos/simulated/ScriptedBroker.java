@@ -85,6 +85,11 @@ public final class ScriptedBroker {
         return machine.awakeReplicas();
     }
 
+    /** Returns the number of corrupt ranges that the running broker has repaired. */
+    public long repairedRanges() {
+        return Objects.requireNonNull(node().broker()).disk().stats().repairedRanges();
+    }
+
     /** Pauses the process as SIGSTOP does. */
     public void freeze() {
         machine.freeze();

@@ -202,6 +202,11 @@ public final class ScriptedCluster {
         return Duration.ofNanos(world.nowNanos());
     }
 
+    /** From now on, this worker thread of every broker pauses at each file operation, while the event loops run. */
+    public void pauseAtFileOperations(String worker, Duration pause) {
+        world.pauses().enable((point, _) -> point.worker().equals(worker) ? SimulatedRun.us(pause.toMillis()) : 0);
+    }
+
     public void advance(Duration time) {
         new Waiter(world).advance(time.toMillis());
     }
