@@ -22,6 +22,8 @@ class SegmentRepairRaceTest {
         cluster.via(1).createTopic("t", 1, 3);
         cluster.via(1).produce("t", 0, "before");
         cluster.awaitHealthy();
+        // Until its state is saved, the replica would read the entry, and count as corrupt for that reason too.
+        cluster.advance(Duration.ofSeconds(30));
         // The journal would restore the segment until a start has replayed it.
         cluster.stop(2);
         cluster.start(2);
@@ -29,7 +31,8 @@ class SegmentRepairRaceTest {
         cluster.stop(2);
         repaired.disk().flipBit(repaired.path("topics/t-0/00000000000000000000.log"), FIRST_ENTRY_POSITION, 0);
 
-        cluster.pauseAtFileOperations("balsa-repair-", Duration.ofMillis(60));
+        // A quiescent replica looks at its disk twice a second.
+        cluster.pauseAtFileOperations("balsa-repair-", Duration.ofMillis(600));
         cluster.start(2);
         cluster.await("the entry is repaired", () -> repaired.repairedRanges() == 1);
         cluster.awaitHealthy();
