@@ -13,6 +13,8 @@ import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
@@ -90,30 +92,25 @@ final class DiskCorruption {
         Randomness random = world.random("corruption-" + planned.id());
         if (planned.fault().kind() == FaultKind.BIT_FLIP
                 && world.random("terms-" + planned.id()).chance(LOST_TERMS_PROBABILITY)) {
-            loseTerms(machine, random, () -> awaitRepair(machine, () -> rebuildAnother(machine, random, over)));
+            loseTerms(machine, random);
+            watchHealthAdvice(machine);
+            awaitRepair(machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
         } else {
             corruptAnyFiles(planned, machine, random, over);
         }
     }
 
     /** Corrupts the first entry of a term in each segment, and empties the files that have the terms too. */
-    private void loseTerms(SimulatedMachine machine, Randomness random, Runnable then) {
-        // The journal would restore the entries until a start has replayed it.
+    private void loseTerms(SimulatedMachine machine, Randomness random) {
         supervisor.stop(machine.id(), SimulatedMachine::kill);
-        supervisor.release(machine.id());
-        awaitRepair(machine, () -> {
-            supervisor.stop(machine.id(), SimulatedMachine::kill);
-            try {
-                for (Path segment : files(machine, Files.SEGMENTS)) {
-                    loseTerm(machine, segment, random);
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+        try {
+            for (Path segment : files(machine, Files.SEGMENTS)) {
+                loseTerm(machine, segment, random);
             }
-            supervisor.release(machine.id());
-            watchHealthAdvice(machine);
-            then.run();
-        });
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        supervisor.release(machine.id());
     }
 
     private void loseTerm(SimulatedMachine machine, Path segment, Randomness random) throws IOException {
@@ -122,7 +119,8 @@ final class DiskCorruption {
         if (starts.isEmpty()) {
             return;
         }
-        int position = random.pick(starts) + random.nextInt(EntryFrame.HEADER_BYTES);
+        // The journal restores the entries after the last checkpoint, so early ones matter more.
+        int position = (random.chance(0.7) ? starts.getFirst() : random.pick(starts)) + random.nextInt(EntryFrame.HEADER_BYTES);
         disk.flipBit(segment, position, random.nextInt(Byte.SIZE));
         for (Path derived : List.of(indexOf(segment), segment.resolveSibling("manifest"))) {
             if (disk.exists(derived)) {
@@ -133,12 +131,37 @@ final class DiskCorruption {
         world.trace().record(machine.host(), "disk", position, "term start in " + segment + " at " + position);
     }
 
+    private static List<GroupDescriptor> replicas(SimulatedMachine machine) {
+        return machine.runningReplicas().stream()
+                .filter(group -> !group.id().equals(RaftGroupId.METADATA))
+                .map(group -> group.log().descriptor())
+                .toList();
+    }
+
+    /** Tries to make the broker the leader of these partitions. */
+    private void lead(SimulatedMachine machine, List<GroupDescriptor> replicas, Runnable then) {
+        Set<GroupDescriptor> pending = new HashSet<>(replicas);
+        for (GroupDescriptor replica : replicas) {
+            admin.transferLeadership(replica.topic(), replica.partition(), machine.id(), () -> {
+                pending.remove(replica);
+                if (pending.isEmpty()) {
+                    then.run();
+                }
+            });
+        }
+        if (replicas.isEmpty()) {
+            then.run();
+        }
+    }
+
     /** Only a peer without a log makes a repaired replica send its old entries. */
     private void rebuildAnother(SimulatedMachine repaired, Randomness random, Runnable done) {
         SimulatedMachine other =
                 random.pick(machines.stream().filter(one -> !one.equals(repaired)).toList());
-        replaceDisk(other, "broker " + repaired.id() + " has been repaired");
-        admin.whenHealthy(false, done);
+        admin.whenHealthy(false, () -> {
+            replaceDisk(other, "broker " + repaired.id() + " has been repaired");
+            admin.whenHealthy(false, done);
+        });
     }
 
     private static Path indexOf(Path segment) {

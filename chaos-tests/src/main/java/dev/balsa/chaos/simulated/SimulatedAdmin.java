@@ -6,13 +6,16 @@ import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.RecoverClusterRequest;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -55,6 +58,18 @@ final class SimulatedAdmin extends RawClient {
     /** As {@link #recover}, but declares all brokers lost except one. */
     void recoverAlone(int survivor, List<Integer> brokers, Runnable then) {
         recover(brokers.stream().filter(id -> id != survivor).toList(), deadlineMs(), then);
+    }
+
+    /** Asks once for a transfer, and runs {@code then} whatever the outcome. */
+    void transferLeadership(String topic, int partition, int toBroker, Runnable then) {
+        call(
+                PartitionServiceGrpc.getTransferLeadershipMethod(),
+                TransferLeadershipRequest.newBuilder()
+                        .setTarget(TopicPartition.newBuilder().setTopic(topic).setPartition(partition))
+                        .setToBroker(toBroker)
+                        .build(),
+                _ -> then.run(),
+                _ -> then.run());
     }
 
     /** Runs the listener at each verdict that counts as healthy. */

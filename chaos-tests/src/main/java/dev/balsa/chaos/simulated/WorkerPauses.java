@@ -31,6 +31,9 @@ final class WorkerPauses {
     /** Two ticks of the event loop. */
     private static final long MAX_PAUSE_US = 100_000;
 
+    /** Repairs are so rare and short that every visit counts. */
+    private static final double REPAIR_PROBABILITY = 0.6;
+
     private static final double FIRST_VISIT_PROBABILITY = 0.25;
     private static final double MIN_PROBABILITY = 0.001;
 
@@ -38,11 +41,13 @@ final class WorkerPauses {
     private boolean isEnabled;
     private boolean isPaused;
 
-    /** Prefers the points that a broker has rarely reached, such as those of a repair. */
+    /** Prefers the points that a broker has rarely reached. */
     static Policy random(Randomness random) {
         Map<Point, Integer> visits = new HashMap<>();
         return (point, pausedUs) -> {
-            double probability = FIRST_VISIT_PROBABILITY / visits.merge(point, 1, Integer::sum);
+            int visit = visits.merge(point, 1, Integer::sum);
+            double probability =
+                    point.worker().equals("balsa-repair-") ? REPAIR_PROBABILITY : FIRST_VISIT_PROBABILITY / visit;
             if (!random.chance(Math.max(MIN_PROBABILITY, probability))) {
                 return 0;
             }
