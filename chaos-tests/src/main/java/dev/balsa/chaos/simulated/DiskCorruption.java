@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class DiskCorruption {
     private static final int HEADER_BYTES = 128;
     private static final double LOST_TERMS_PROBABILITY = 0.5;
+    private static final long CHECKPOINT_US = 500_000;
     private static final long POLL_US = 50_000;
     private static final long ADVICE_INTERVAL_US = 3_000_000;
 
@@ -92,9 +93,13 @@ final class DiskCorruption {
         Randomness random = world.random("corruption-" + planned.id());
         if (planned.fault().kind() == FaultKind.BIT_FLIP
                 && world.random("terms-" + planned.id()).chance(LOST_TERMS_PROBABILITY)) {
-            loseTerms(machine, random);
-            watchHealthAdvice(machine);
-            awaitRepair(machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
+            // The journal would restore the entries.
+            machine.requestCheckpoints();
+            world.queue().in(CHECKPOINT_US, () -> {
+                loseTerms(machine, random);
+                watchHealthAdvice(machine);
+                awaitRepair(machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
+            });
         } else {
             corruptAnyFiles(planned, machine, random, over);
         }
@@ -119,8 +124,7 @@ final class DiskCorruption {
         if (starts.isEmpty()) {
             return;
         }
-        // The journal restores the entries after the last checkpoint, so early ones matter more.
-        int position = (random.chance(0.7) ? starts.getFirst() : random.pick(starts)) + random.nextInt(EntryFrame.HEADER_BYTES);
+        int position = random.pick(starts) + random.nextInt(EntryFrame.HEADER_BYTES);
         disk.flipBit(segment, position, random.nextInt(Byte.SIZE));
         for (Path derived : List.of(indexOf(segment), segment.resolveSibling("manifest"))) {
             if (disk.exists(derived)) {

@@ -348,6 +348,12 @@ final class SimulatedMachine {
                         .allMatch(store -> store.stats().scrubPasses() > 0);
     }
 
+    void requestCheckpoints() {
+        if (platform != null) {
+            platform.stores().forEach(JournaledLogStore::requestCheckpoints);
+        }
+    }
+
     /** Offers the reason of each failed start to the handler. If it returns true, the failure is expected. */
     void onFailedStart(Predicate<String> handler) {
         startFailureHandler = handler;

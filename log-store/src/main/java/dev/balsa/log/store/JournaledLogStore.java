@@ -681,6 +681,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return filesClosed ? StorageThread.UNTIL_WOKEN : background.runOnce(clock.nanos());
     }
 
+    /** Schedules a checkpoint of every group, after which the journal no longer restores its segments. */
+    public void requestCheckpoints() {
+        background.execute(() -> replicas.groups().forEach(checkpointer::request));
+        wakeBackground();
+    }
+
     private <T> T await(CompletableFuture<T> done) throws IOException {
         int steps = 0;
         for (int idle = 0; journalThread == null && !done.isDone(); idle++) {
