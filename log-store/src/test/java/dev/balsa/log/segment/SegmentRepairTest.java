@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -169,6 +171,18 @@ class SegmentRepairTest extends CorruptibleLogFixture {
         assertTrue(isReadable(firstIndex));
         log.force();
         assertArrayEquals(index, disk.content(indexOf(file)));
+    }
+
+    @Test
+    void index_that_a_late_reader_caches_is_not_used_for_the_repaired_segment() {
+        SegmentDirectory directory = new SegmentDirectory(new SegmentPool(disk, SETTINGS), DIRECTORY);
+        SegmentSummary summary = new SegmentStats(new SegmentHeader(GROUP, LogPrefix.EMPTY), 1).summary();
+        ClosedSegment corrupt = new ClosedSegment(closedFile(0), summary, null);
+        ClosedSegment repaired = new ClosedSegment(closedFile(0), summary, null);
+        directory.cacheIndex(repaired, new SparseIndex());
+        assertNotNull(directory.cachedIndex(repaired));
+        directory.cacheIndex(corrupt, new SparseIndex());
+        assertNull(directory.cachedIndex(repaired));
     }
 
     /** Repairs the log inside another call, as a second thread would. */
