@@ -8,12 +8,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A deliberately injected bug.
  *
- * @param sourceFile path relative to the project root
+ * @param edits by source file, whose path is relative to the project root
  * @param test the test that detects it; null if chaos runs do
  * @param finds the anomalies that count as detection; empty if a test detects it
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
@@ -25,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 record ChaosMutant(
         String name,
         String description,
-        String sourceFile,
-        List<Edit> edits,
+        Map<String, List<Edit>> edits,
         @Nullable UnitTest test,
         Set<Anomaly> finds,
         List<String> simulatedFaults,
@@ -38,7 +38,11 @@ record ChaosMutant(
     }
 
     Map<String, byte[]> compile() throws IOException {
-        return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
+        Map<String, byte[]> classes = new TreeMap<>();
+        for (Map.Entry<String, List<Edit>> file : edits.entrySet()) {
+            classes.putAll(MutantCompiler.compile(name, Path.of("..", file.getKey()), file.getValue()));
+        }
+        return classes;
     }
 
     @Override

@@ -11,15 +11,16 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
  * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
- * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
- * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
- * SimulatedMutantsTest} runs, and {@code load:} lists the features of its seeds. With {@code violates:} each seed
- * draws its own faults instead. Seeds run, beginning with {@code seeds:}, until one violates one of these invariants or
- * shows such an anomaly.
+ * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file of the
+ * edits after it. {@code -} lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault
+ * in the plan that {@link SimulatedMutantsTest} runs, and {@code load:} lists the features of its seeds. With {@code
+ * violates:} each seed draws its own faults instead. Seeds run, beginning with {@code seeds:}, until one violates one
+ * of these invariants or shows such an anomaly.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
@@ -39,6 +40,7 @@ final class ChaosMutants {
 
     private static ChaosMutant read(Path file) throws IOException {
         List<String> description = new ArrayList<>();
+        Map<String, List<Edit>> files = new TreeMap<>();
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
@@ -46,7 +48,6 @@ final class ChaosMutants {
         List<String> violates = new ArrayList<>();
         List<Long> seeds = new ArrayList<>();
         UnitTest test = null;
-        String sourceFile = "";
         StringBuilder original = new StringBuilder();
         StringBuilder replacement = new StringBuilder();
         for (String line : Files.readAllLines(file)) {
@@ -67,13 +68,11 @@ final class ChaosMutants {
             } else if (line.startsWith("load:")) {
                 load = words(line);
             } else if (line.startsWith("file:")) {
-                sourceFile = line.substring("file:".length()).strip();
+                endEdit(edits, original, replacement);
+                edits = new ArrayList<>();
+                files.put(line.substring("file:".length()).strip(), edits);
             } else if (line.startsWith("- ")) {
-                if (!replacement.isEmpty()) {
-                    edits.add(new Edit(original.toString(), replacement.toString()));
-                    original.setLength(0);
-                    replacement.setLength(0);
-                }
+                endEdit(edits, original, replacement);
                 original.append(line.substring(2)).append('\n');
             } else if (line.startsWith("+ ")) {
                 replacement.append(line.substring(2)).append('\n');
@@ -81,19 +80,27 @@ final class ChaosMutants {
                 throw new IllegalStateException(file + " has a line of an unknown kind: " + line);
             }
         }
-        edits.add(new Edit(original.toString(), replacement.toString()));
+        endEdit(edits, original, replacement);
         String name = String.valueOf(file.getFileName());
         return new ChaosMutant(
                 name.substring(0, name.length() - SUFFIX.length()),
                 String.join(" ", description),
-                sourceFile,
-                edits,
+                files,
                 test,
                 finds,
                 simulatedFaults,
                 load,
                 violates,
                 seeds);
+    }
+
+    /** Adds the edit whose lines have been read, if it has its replacement. */
+    private static void endEdit(List<Edit> edits, StringBuilder original, StringBuilder replacement) {
+        if (!replacement.isEmpty()) {
+            edits.add(new Edit(original.toString(), replacement.toString()));
+            original.setLength(0);
+            replacement.setLength(0);
+        }
     }
 
     private static List<String> words(String line) {
@@ -109,7 +116,7 @@ final class ChaosMutants {
                 .orElseThrow();
     }
 
-    /** Puts the classes of the mutated source file into this directory, which must exist. */
+    /** Puts the classes of the mutated source files into this directory, which must exist. */
     static void compile(ChaosMutant mutant, Path directory) throws IOException {
         for (Map.Entry<String, byte[]> compiled : mutant.compile().entrySet()) {
             Path file = directory.resolve(compiled.getKey().replace('.', '/') + ".class");
