@@ -98,7 +98,8 @@ final class DiskCorruption {
             world.queue().in(CHECKPOINT_US, () -> {
                 loseTerms(machine, random);
                 watchHealthAdvice(machine);
-                awaitRepair(machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
+                awaitRepair(
+                        machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
             });
         } else {
             corruptAnyFiles(planned, machine, random, over);
@@ -160,8 +161,8 @@ final class DiskCorruption {
 
     /** Only a peer without a log makes a repaired replica send its old entries. */
     private void rebuildAnother(SimulatedMachine repaired, Randomness random, Runnable done) {
-        SimulatedMachine other =
-                random.pick(machines.stream().filter(one -> !one.equals(repaired)).toList());
+        SimulatedMachine other = random.pick(
+                machines.stream().filter(one -> !one.equals(repaired)).toList());
         admin.whenHealthy(false, () -> {
             replaceDisk(other, "broker " + repaired.id() + " has been repaired");
             admin.whenHealthy(false, done);
@@ -264,8 +265,7 @@ final class DiskCorruption {
     private static boolean leavesTheLog(Path file, Set<Path> corrupt) {
         return file.toString().endsWith(".compacted")
                 ? corrupt.contains(file.resolveSibling("compacted"))
-                : corrupt.contains(file.resolveSibling("manifest"))
-                        && corrupt.contains(indexOf(file));
+                : corrupt.contains(file.resolveSibling("manifest")) && corrupt.contains(indexOf(file));
     }
 
     /** Follows the error message. The handler stays, because a later start may be the first to read a corrupt block. */

@@ -416,8 +416,8 @@ final class SimulatedMachine {
 
     private void open(SimulatedProcess self, SimulatedThreads workers) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
-        SimulatedPlatform runsOn =
-                new SimulatedPlatform(world, network, self, workers, this::openState, seeds, objectStore, electionListener);
+        SimulatedPlatform runsOn = new SimulatedPlatform(
+                world, network, self, workers, this::openState, seeds, objectStore, electionListener);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(

@@ -36,7 +36,8 @@ final class SimulatedThreads {
             "balsa-validation-");
 
     /** Classes whose locks neither the event loop nor an independent worker takes. */
-    private static final Set<String> WORKER_LOCKS = Set.of(PrefixStore.class.getName(), JournaledLogStore.class.getName());
+    private static final Set<String> WORKER_LOCKS =
+            Set.of(PrefixStore.class.getName(), JournaledLogStore.class.getName());
 
     /** An event loop sees its ticks only after an event of its process. */
     private static final long LOOP_INTERVAL_US = 10_000;
@@ -129,9 +130,15 @@ final class SimulatedThreads {
         if (!task.isAbandoned && mayPause && world.pauses().mayPause()) {
             String name = String.valueOf(file.getFileName());
             String kind = operation + name.substring(name.contains(".") ? name.indexOf('.') : name.length());
-            long pauseUs = world.pauses().pauseUs(new WorkerPauses.Point(process.host(), task.worker, kind), task.pausedUs);
+            long pauseUs =
+                    world.pauses().pauseUs(new WorkerPauses.Point(process.host(), task.worker, kind), task.pausedUs);
             if (pauseUs > 0 && !holdsSharedLock(task)) {
-                world.trace().record(process.host(), "worker", pauseUs, task.worker + " pauses at " + operation + " " + file);
+                world.trace()
+                        .record(
+                                process.host(),
+                                "worker",
+                                pauseUs,
+                                task.worker + " pauses at " + operation + " " + file);
                 world.pauses().during(() -> pause(task, pauseUs));
             }
         }
@@ -166,7 +173,8 @@ final class SimulatedThreads {
         ThreadInfo thread = ManagementFactory.getThreadMXBean()
                 .getThreadInfo(self, /* lockedMonitors= */ true, /* lockedSynchronizers= */ false)[0];
         for (MonitorInfo lock : thread.getLockedMonitors()) {
-            if (task.isIndependent() || !WORKER_LOCKS.contains(lock.getLockedStackFrame().getClassName())) {
+            if (task.isIndependent()
+                    || !WORKER_LOCKS.contains(lock.getLockedStackFrame().getClassName())) {
                 return true;
             }
         }

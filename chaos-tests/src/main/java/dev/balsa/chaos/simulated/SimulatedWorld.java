@@ -12,7 +12,8 @@ import java.util.concurrent.TimeUnit;
  *
  * @param ticker simulated time source for gRPC deadlines
  */
-record SimulatedWorld(long seed, EventQueue queue, Trace trace, Coverage coverage, WorkerPauses pauses, Deadline.Ticker ticker) {
+record SimulatedWorld(
+        long seed, EventQueue queue, Trace trace, Coverage coverage, WorkerPauses pauses, Deadline.Ticker ticker) {
     static SimulatedWorld of(long seed, EventQueue queue, Trace trace) {
         return new SimulatedWorld(seed, queue, trace, new Coverage(), new WorkerPauses(), new Deadline.Ticker() {
             @Override

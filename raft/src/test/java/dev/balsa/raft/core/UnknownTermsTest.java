@@ -61,7 +61,8 @@ class UnknownTermsTest {
     @Test
     void followerAcceptsAnAppendAfterAnUnknownTerm() {
         RaftMessage append = new AppendEntries(3, 1, 3, 2, 5, List.of(entry(4, 3)));
-        assertInstanceOf(AppendAccepted.class, receive(core(THREE_VOTERS), append).getFirst());
+        assertInstanceOf(
+                AppendAccepted.class, receive(core(THREE_VOTERS), append).getFirst());
     }
 
     @Test
@@ -125,7 +126,8 @@ class UnknownTermsTest {
                     return append;
                 }
                 if (message instanceof RaftMessage.Heartbeat beat) {
-                    next = new Input.Received(replica(2), new RaftMessage.HeartbeatResponse(beat.term(), beat.round(), 0));
+                    next = new Input.Received(
+                            replica(2), new RaftMessage.HeartbeatResponse(beat.term(), beat.round(), 0));
                 }
             }
         }
