@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -106,12 +107,14 @@ final class DiskCorruption {
         }
     }
 
-    /** Corrupts the first entry of a term in each segment, and empties the files that have the terms too. */
+    /** Corrupts the first entry of a term in each segment that has one, and empties the files that have the terms too. */
     private void loseTerms(SimulatedMachine machine, Randomness random) {
         supervisor.stop(machine.id(), SimulatedMachine::kill);
+        Map<Path, TermStarts> logs = new HashMap<>();
         try {
             for (Path segment : files(machine, Files.SEGMENTS)) {
-                loseTerm(machine, segment, random);
+                TermStarts log = logs.computeIfAbsent(segment.getName(2), _ -> new TermStarts());
+                loseTerm(machine, segment, log.positionsIn(machine.disk().content(segment)), random);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -119,9 +122,8 @@ final class DiskCorruption {
         supervisor.release(machine.id());
     }
 
-    private void loseTerm(SimulatedMachine machine, Path segment, Randomness random) throws IOException {
+    private void loseTerm(SimulatedMachine machine, Path segment, List<Integer> starts, Randomness random) throws IOException {
         CrashFs disk = machine.disk();
-        List<Integer> starts = TermStarts.positions(disk.content(segment));
         if (starts.isEmpty()) {
             return;
         }

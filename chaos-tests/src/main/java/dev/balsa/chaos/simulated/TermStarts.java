@@ -7,29 +7,33 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the entries of a segment file whose terms their neighbors do not imply. */
+/** Finds the first entry of each term in the segments of one log. Its neighbors do not imply its term. */
 final class TermStarts {
-    private TermStarts() {}
+    private int term;
+    private long nextIndex = 1;
 
-    /** Returns the file position of the first entry of each term, and of the file. */
-    static List<Integer> positions(byte[] segment) {
+    /**
+     * Returns the file positions in the log's next segment. There are none after a gap or a deleted prefix, since other
+     * replicas may have deleted more.
+     */
+    List<Integer> positionsIn(byte[] segment) {
         ByteBuffer bytes = ByteBuffer.wrap(segment);
         List<Integer> positions = new ArrayList<>();
-        int term = 0;
         int position = 0;
         while (position + EntryFrame.HEADER_BYTES <= segment.length) {
             try {
                 EntryHeader header = EntryHeader.read(bytes, position);
+                if (header.index() != nextIndex) {
+                    break;
+                }
                 if (header.term() != term) {
                     positions.add(position);
                 }
                 term = header.term();
+                nextIndex++;
                 position += header.lengthBytes();
             } catch (CorruptEntryException noEntry) {
-                if (term > 0) {
-                    break;
-                }
-                // Still in the segment header.
+                // Usually still in the segment header.
                 position++;
             }
         }

@@ -25,8 +25,8 @@ final class WorkerPauses {
         long pauseUs(Point point, long pausedUs);
     }
 
-    /** Far below the election timeout, since the journal waits meanwhile. */
-    private static final long MAX_TASK_US = 250_000;
+    /** Below the election timeout, since the journal waits meanwhile. */
+    private static final long MAX_TASK_US = 400_000;
 
     /** Two ticks of the event loop. */
     private static final long MAX_PAUSE_US = 100_000;
@@ -46,12 +46,13 @@ final class WorkerPauses {
         Map<Point, Integer> visits = new HashMap<>();
         return (point, pausedUs) -> {
             int visit = visits.merge(point, 1, Integer::sum);
-            double probability =
-                    point.worker().equals("balsa-repair-") ? REPAIR_PROBABILITY : FIRST_VISIT_PROBABILITY / visit;
+            boolean isRepair = point.worker().equals("balsa-repair-")
+                    && point.operation().endsWith(".log");
+            double probability = isRepair ? REPAIR_PROBABILITY : FIRST_VISIT_PROBABILITY / visit;
             if (!random.chance(Math.max(MIN_PROBABILITY, probability))) {
                 return 0;
             }
-            long maxUs = random.chance(0.5) ? MAX_PAUSE_US : MAX_PAUSE_US / 20;
+            long maxUs = isRepair || random.chance(0.5) ? MAX_PAUSE_US : MAX_PAUSE_US / 20;
             return Math.min(random.between(1, maxUs), MAX_TASK_US - pausedUs);
         };
     }
