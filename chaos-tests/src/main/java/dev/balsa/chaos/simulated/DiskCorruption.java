@@ -122,7 +122,8 @@ final class DiskCorruption {
         supervisor.release(machine.id());
     }
 
-    private void loseTerm(SimulatedMachine machine, Path segment, List<Integer> starts, Randomness random) throws IOException {
+    private void loseTerm(SimulatedMachine machine, Path segment, List<Integer> starts, Randomness random)
+            throws IOException {
         CrashFs disk = machine.disk();
         if (starts.isEmpty()) {
             return;

@@ -46,8 +46,8 @@ final class WorkerPauses {
         Map<Point, Integer> visits = new HashMap<>();
         return (point, pausedUs) -> {
             int visit = visits.merge(point, 1, Integer::sum);
-            boolean isRepair = point.worker().equals("balsa-repair-")
-                    && point.operation().endsWith(".log");
+            boolean isRepair =
+                    point.worker().equals("balsa-repair-") && point.operation().endsWith(".log");
             double probability = isRepair ? REPAIR_PROBABILITY : FIRST_VISIT_PROBABILITY / visit;
             if (!random.chance(Math.max(MIN_PROBABILITY, probability))) {
                 return 0;
