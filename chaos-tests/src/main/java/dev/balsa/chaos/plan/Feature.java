@@ -66,6 +66,8 @@ public enum Feature {
     OBJECT_LOSS(0.4),
     /** Only with tiering or backups. */
     STORE_FORK(0.45),
+    /** Worker threads pause between file operations, while their event loop runs. */
+    WORKER_PAUSES(0.7),
     /** Replicas halt, and are reopened or rebuilt. */
     HALTS(0.25);
 

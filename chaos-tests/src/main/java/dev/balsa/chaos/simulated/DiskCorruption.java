@@ -12,12 +12,16 @@ import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DiskCorruption {
     private static final int HEADER_BYTES = 128;
+    private static final double LOST_TERMS_PROBABILITY = 0.5;
+    private static final long CHECKPOINT_US = 500_000;
     private static final long POLL_US = 50_000;
     private static final long ADVICE_INTERVAL_US = 3_000_000;
 
@@ -81,7 +87,96 @@ final class DiskCorruption {
 
     void run(PlannedFault planned, SimulatedMachine machine, Runnable done) {
         corrupted = machine;
+        Runnable over = () -> {
+            corrupted = null;
+            done.run();
+        };
         Randomness random = world.random("corruption-" + planned.id());
+        if (planned.fault().kind() == FaultKind.BIT_FLIP
+                && world.random("terms-" + planned.id()).chance(LOST_TERMS_PROBABILITY)) {
+            // The journal would restore the entries.
+            machine.requestCheckpoints();
+            world.queue().in(CHECKPOINT_US, () -> {
+                loseTerms(machine, random);
+                watchHealthAdvice(machine);
+                awaitRepair(
+                        machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
+            });
+        } else {
+            corruptAnyFiles(planned, machine, random, over);
+        }
+    }
+
+    /** Corrupts the first entry of a term in each segment that has one, and empties the files that have the terms too. */
+    private void loseTerms(SimulatedMachine machine, Randomness random) {
+        supervisor.stop(machine.id(), SimulatedMachine::kill);
+        Map<Path, TermStarts> logs = new HashMap<>();
+        try {
+            for (Path segment : files(machine, Files.SEGMENTS)) {
+                TermStarts log = logs.computeIfAbsent(segment.getName(2), _ -> new TermStarts());
+                loseTerm(machine, segment, log.positionsIn(machine.disk().content(segment)), random);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        supervisor.release(machine.id());
+    }
+
+    private void loseTerm(SimulatedMachine machine, Path segment, List<Integer> starts, Randomness random)
+            throws IOException {
+        CrashFs disk = machine.disk();
+        if (starts.isEmpty()) {
+            return;
+        }
+        int position = random.pick(starts) + random.nextInt(EntryFrame.HEADER_BYTES);
+        disk.flipBit(segment, position, random.nextInt(Byte.SIZE));
+        for (Path derived : List.of(indexOf(segment), segment.resolveSibling("manifest"))) {
+            if (disk.exists(derived)) {
+                disk.loseEnd(derived, 0);
+            }
+        }
+        world.coverage().count(Coverage.Event.TERM_STARTS_CORRUPTED);
+        world.trace().record(machine.host(), "disk", position, "term start in " + segment + " at " + position);
+    }
+
+    private static List<GroupDescriptor> replicas(SimulatedMachine machine) {
+        return machine.runningReplicas().stream()
+                .filter(group -> !group.id().equals(RaftGroupId.METADATA))
+                .map(group -> group.log().descriptor())
+                .toList();
+    }
+
+    /** Tries to make the broker the leader of these partitions. */
+    private void lead(SimulatedMachine machine, List<GroupDescriptor> replicas, Runnable then) {
+        Set<GroupDescriptor> pending = new HashSet<>(replicas);
+        for (GroupDescriptor replica : replicas) {
+            admin.transferLeadership(replica.topic(), replica.partition(), machine.id(), () -> {
+                pending.remove(replica);
+                if (pending.isEmpty()) {
+                    then.run();
+                }
+            });
+        }
+        if (replicas.isEmpty()) {
+            then.run();
+        }
+    }
+
+    /** Only a peer without a log makes a repaired replica send its old entries. */
+    private void rebuildAnother(SimulatedMachine repaired, Randomness random, Runnable done) {
+        SimulatedMachine other = random.pick(
+                machines.stream().filter(one -> !one.equals(repaired)).toList());
+        admin.whenHealthy(false, () -> {
+            replaceDisk(other, "broker " + repaired.id() + " has been repaired");
+            admin.whenHealthy(false, done);
+        });
+    }
+
+    private static Path indexOf(Path segment) {
+        return Path.of(segment.toString().replace(".log", ".idx"));
+    }
+
+    private void corruptAnyFiles(PlannedFault planned, SimulatedMachine machine, Randomness random, Runnable done) {
         List<Path> closed = files(machine, Files.PARTITIONS).stream()
                 .filter(file -> isImmutable(machine, file))
                 .toList();
@@ -173,8 +268,7 @@ final class DiskCorruption {
     private static boolean leavesTheLog(Path file, Set<Path> corrupt) {
         return file.toString().endsWith(".compacted")
                 ? corrupt.contains(file.resolveSibling("compacted"))
-                : corrupt.contains(file.resolveSibling("manifest"))
-                        && corrupt.contains(Path.of(file.toString().replace(".log", ".idx")));
+                : corrupt.contains(file.resolveSibling("manifest")) && corrupt.contains(indexOf(file));
     }
 
     /** Follows the error message. The handler stays, because a later start may be the first to read a corrupt block. */
@@ -247,7 +341,6 @@ final class DiskCorruption {
                                 }
                                 checkRepaired(machine);
                                 countRepairs(machine);
-                                corrupted = null;
                                 done.run();
                             });
                         });
