@@ -38,7 +38,7 @@ class JsonTest {
     @ParameterizedTest
     @CsvSource({
         "BackupContents, backup topics lost protection",
-"BackupContents$Protection, untilMs unknown incomplete",
+        "BackupContents$Protection, untilMs unknown incomplete",
         "BackupContents$Partition, partition startOffset endOffset sizeBytes",
         "BackupContents$Topic, name replicationFactor configs partitions",
         "BackupDescription, backupId clusterId cutTimeMs scheduled topicCount partitionCount sizeBytes uploadedBytes"

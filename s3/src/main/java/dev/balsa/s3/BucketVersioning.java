@@ -52,7 +52,8 @@ final class BucketVersioning {
 
     private Status request(S3Client s3) {
         try {
-            String status = s3.getBucketVersioning(request -> request.bucket(bucket)).statusAsString();
+            String status =
+                    s3.getBucketVersioning(request -> request.bucket(bucket)).statusAsString();
             return "Enabled".equals(status) || "Suspended".equals(status) ? Status.ON : Status.OFF;
         } catch (S3Exception e) {
             if (S3Errors.isDenied(e)) {

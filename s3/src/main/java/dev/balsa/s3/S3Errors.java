@@ -35,7 +35,8 @@ final class S3Errors {
     }
 
     static boolean isDenied(S3Exception error) {
-        return error.statusCode() == 403 && (code(error).equals("AccessDenied") || code(error).isEmpty());
+        return error.statusCode() == 403
+                && (code(error).equals("AccessDenied") || code(error).isEmpty());
     }
 
     /** Whether the server, the bucket or the object lacks the feature that a request is about. */
@@ -67,8 +68,7 @@ final class S3Errors {
             case "InvalidObjectState" -> "restore " + key + " from its archive storage class";
             default ->
                 switch (error.statusCode()) {
-                    case 401, 403 ->
-                        "check that the broker's credentials are right and allow " + actions;
+                    case 401, 403 -> "check that the broker's credentials are right and allow " + actions;
                     case 301, 404, 405 -> "check the bucket in object.store.url, and the object.store.s3 options";
                     default -> "";
                 };

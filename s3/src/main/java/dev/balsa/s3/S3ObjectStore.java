@@ -74,11 +74,15 @@ final class S3ObjectStore implements ObjectStore {
     public void put(String key, long sizeBytes, Content content) throws IOException {
         String name = name(key);
         String md5 = md5(content);
-        PutObjectResponse response = send(key, "s3:PutObject", 0, (s3, timed) -> s3.putObject(
+        PutObjectResponse response = send(
+                key,
+                "s3:PutObject",
+                0,
+                (s3, timed) -> s3.putObject(
                         request -> request.bucket(bucket).key(name).contentMD5(md5),
                         RequestBody.fromContentProvider(
                                 () -> timed.open(content, sizeBytes), sizeBytes, "application/octet-stream")));
- versioning.observe(response.versionId());
+        versioning.observe(response.versionId());
     }
 
     /** The only checksum that all servers verify. */
@@ -106,7 +110,10 @@ final class S3ObjectStore implements ObjectStore {
     private @Nullable String versionId(S3Client s3, String key) throws IOException {
         return asOf == null
                 ? null
-                : versions(s3).find(name(key)).orElseThrow(() -> ObjectStoreException.notFound(key)).id();
+                : versions(s3)
+                        .find(name(key))
+                        .orElseThrow(() -> ObjectStoreException.notFound(key))
+                        .id();
     }
 
     private VersionListing versions(S3Client s3) throws ObjectStoreException {
@@ -118,10 +125,11 @@ final class S3ObjectStore implements ObjectStore {
         return new VersionListing(s3, bucket, asOf);
     }
 
-    private byte[] download(S3Client s3, String name, @Nullable String versionId, long position, int length) throws IOException {
+    private byte[] download(S3Client s3, String name, @Nullable String versionId, long position, int length)
+            throws IOException {
         String range = "bytes=" + position + "-" + (position + Math.max(1, length) - 1);
-        try (ResponseInputStream<GetObjectResponse> in =
-                s3.getObject(request -> request.bucket(bucket).key(name).versionId(versionId).range(range))) {
+        try (ResponseInputStream<GetObjectResponse> in = s3.getObject(
+                request -> request.bucket(bucket).key(name).versionId(versionId).range(range))) {
             // Some servers send a part with status 200. Without Content-Range, the body is the whole object.
             Matcher part = CONTENT_RANGE.matcher(
                     Objects.requireNonNullElse(in.response().contentRange(), ""));
@@ -149,9 +157,12 @@ final class S3ObjectStore implements ObjectStore {
         String name = name(key);
         return send(key, readActions(), 0, (s3, _) -> {
             if (asOf != null) {
-                return versions(s3).find(name).stream().mapToLong(VersionListing.Version::sizeBytes).findFirst();
+                return versions(s3).find(name).stream()
+                        .mapToLong(VersionListing.Version::sizeBytes)
+                        .findFirst();
             }
-            try { return size(s3, name);
+            try {
+                return size(s3, name);
             } catch (S3Exception e) {
                 if (e.statusCode() >= 500) {
                     throw e;
@@ -163,7 +174,8 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     private OptionalLong size(S3Client s3, String name) {
-        HeadObjectResponse response = s3.headObject(request -> request.bucket(bucket).key(name));
+        HeadObjectResponse response =
+                s3.headObject(request -> request.bucket(bucket).key(name));
         versioning.observe(response.versionId());
         return OptionalLong.of(response.contentLength());
     }
@@ -184,7 +196,10 @@ final class S3ObjectStore implements ObjectStore {
     public void copy(String fromKey, String toKey) throws IOException {
         String to = name(toKey);
         long sizeBytes = head(fromKey).orElseThrow(() -> ObjectStoreException.notFound(fromKey));
-        send(fromKey, "s3:GetObject and s3:PutObject", sizeBytes,
+        send(
+                fromKey,
+                "s3:GetObject and s3:PutObject",
+                sizeBytes,
                 (s3, _) -> s3.copyObject(request -> request.sourceBucket(bucket)
                         .sourceKey(name(fromKey))
                         .destinationBucket(bucket)
@@ -215,7 +230,8 @@ final class S3ObjectStore implements ObjectStore {
                 throw e;
             }
             Page page = listObjects(s3, prefix, "");
-            if (versioning.status(s3) == BucketVersioning.Status.UNKNOWN && !page.objects().isEmpty()) {
+            if (versioning.status(s3) == BucketVersioning.Status.UNKNOWN
+                    && !page.objects().isEmpty()) {
                 // The response shows whether the bucket is versioned.
                 var _ = head(page.objects().getLast().key());
             }
@@ -258,7 +274,11 @@ final class S3ObjectStore implements ObjectStore {
     public void delete(String key) throws IOException {
         String name = name(key);
         try {
-            send(key, "s3:DeleteObject", 0, (s3, _) -> s3.deleteObject(request -> request.bucket(bucket).key(name)));
+            send(
+                    key,
+                    "s3:DeleteObject",
+                    0,
+                    (s3, _) -> s3.deleteObject(request -> request.bucket(bucket).key(name)));
         } catch (ObjectStoreException e) {
             if (e.kind() != Kind.NOT_FOUND) {
                 throw e;
@@ -273,10 +293,13 @@ final class S3ObjectStore implements ObjectStore {
 
     @Override
     public Duration defaultRetention() throws IOException {
-        return readLock("", "s3:GetBucketObjectLockConfiguration", (s3, _) -> Optional.ofNullable(
-                                s3.getObjectLockConfiguration(request -> request.bucket(bucket)).objectLockConfiguration())
-                        .map(ObjectLockConfiguration::rule)
-                        .map(ObjectLockRule::defaultRetention))
+        return readLock(
+                        "",
+                        "s3:GetBucketObjectLockConfiguration",
+                        (s3, _) -> Optional.ofNullable(s3.getObjectLockConfiguration(request -> request.bucket(bucket))
+                                        .objectLockConfiguration())
+                                .map(ObjectLockConfiguration::rule)
+                                .map(ObjectLockRule::defaultRetention))
                 .map(retention -> Duration.ofDays(Objects.requireNonNullElse(retention.days(), 0)
                         + 365L * Objects.requireNonNullElse(retention.years(), 0)))
                 .orElse(Duration.ZERO);
@@ -286,8 +309,9 @@ final class S3ObjectStore implements ObjectStore {
     public Optional<Lock> lock(String key) throws IOException {
         return readLock(key, "s3:GetObjectRetention", (s3, _) -> {
             String versionId = versionId(s3, key);
-            return Optional.ofNullable(s3.getObjectRetention(
-                            request -> request.bucket(bucket).key(name(key)).versionId(versionId)).retention())
+            return Optional.ofNullable(s3.getObjectRetention(request ->
+                                    request.bucket(bucket).key(name(key)).versionId(versionId))
+                            .retention())
                     .filter(retention -> retention.retainUntilDate() != null)
                     .map(retention -> new Lock(
                             retention.retainUntilDate(), retention.mode() == ObjectLockRetentionMode.COMPLIANCE));
@@ -298,7 +322,9 @@ final class S3ObjectStore implements ObjectStore {
     private <T> Optional<T> readLock(String key, String action, Request<Optional<T>> request) throws IOException {
         return send(key, action, 0, (s3, timed) -> {
             try {
-                return versioning.status(s3) == BucketVersioning.Status.OFF ? Optional.empty() : request.send(s3, timed);
+                return versioning.status(s3) == BucketVersioning.Status.OFF
+                        ? Optional.empty()
+                        : request.send(s3, timed);
             } catch (S3Exception e) {
                 if (S3Errors.isUnsupported(e)) {
                     return Optional.empty();
@@ -317,7 +343,8 @@ final class S3ObjectStore implements ObjectStore {
                 .build();
         send(key, "s3:PutObjectRetention", 0, (s3, _) -> {
             try {
-                return s3.putObjectRetention(request -> request.bucket(bucket).key(name).retention(retention));
+                return s3.putObjectRetention(
+                        request -> request.bucket(bucket).key(name).retention(retention));
             } catch (S3Exception e) {
                 if (S3Errors.isUnsupported(e)) {
                     throw new ObjectStoreException(

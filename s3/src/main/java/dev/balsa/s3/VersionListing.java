@@ -83,7 +83,10 @@ record VersionListing(S3Client s3, String bucket, @Nullable Instant asOf) {
                 .versionIdMarker(from.versionMarker.isEmpty() ? null : from.versionMarker));
         NavigableMap<String, Version> selected = new TreeMap<>();
         for (ObjectVersion one : page.versions()) {
-            offer(selected, new Version(one.key(), one.versionId(), one.lastModified(), one.size(), false), one.isLatest());
+            offer(
+                    selected,
+                    new Version(one.key(), one.versionId(), one.lastModified(), one.size(), false),
+                    one.isLatest());
         }
         for (DeleteMarkerEntry one : page.deleteMarkers()) {
             offer(selected, new Version(one.key(), one.versionId(), one.lastModified(), 0, true), one.isLatest());

@@ -40,8 +40,16 @@ public final class S3Server implements AutoCloseable {
         List<String> command = switch (name) {
             case "s3proxy" -> s3proxy(data);
             case "seaweedfs" -> seaweedfs(data);
-            case "minio" -> List.of("minio", "server", data.toString(), "--address", "127.0.0.1:" + ports.first(), "--certs-dir", directory.resolve("certs").toString());
-case "rclone" ->
+            case "minio" ->
+                List.of(
+                        "minio",
+                        "server",
+                        data.toString(),
+                        "--address",
+                        "127.0.0.1:" + ports.first(),
+                        "--certs-dir",
+                        directory.resolve("certs").toString());
+            case "rclone" ->
                 List.of(
                         "rclone",
                         "serve",
@@ -56,7 +64,16 @@ case "rclone" ->
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().putAll(environment());
-        builder.environment().putAll(Map.of("MINIO_ROOT_USER", ACCESS_KEY, "MINIO_ROOT_PASSWORD", SECRET_KEY, "MINIO_BROWSER", "off", "MINIO_UPDATE", "off"));
+        builder.environment()
+                .putAll(Map.of(
+                        "MINIO_ROOT_USER",
+                        ACCESS_KEY,
+                        "MINIO_ROOT_PASSWORD",
+                        SECRET_KEY,
+                        "MINIO_BROWSER",
+                        "off",
+                        "MINIO_UPDATE",
+                        "off"));
         process = builder.start();
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     }
@@ -70,7 +87,8 @@ case "rclone" ->
     public static S3Server startInstalled(Path directory, String name, String... programs) throws IOException {
         for (String program : programs) {
             assumeTrue(
-                    Stream.of(System.getenv("PATH").split(":")).anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
+                    Stream.of(System.getenv("PATH").split(":"))
+                            .anyMatch(folder -> Files.isExecutable(Path.of(folder, program))),
                     program + " is not on the PATH");
         }
         return start(directory, name);
@@ -158,7 +176,9 @@ case "rclone" ->
     }
 
     private void mc(String... arguments) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(Stream.concat(Stream.of("mc"), Stream.of(arguments)).toList()).redirectErrorStream(true);
+        ProcessBuilder builder = new ProcessBuilder(
+                        Stream.concat(Stream.of("mc"), Stream.of(arguments)).toList())
+                .redirectErrorStream(true);
         builder.environment().put("MC_CONFIG_DIR", log.resolveSibling("mc").toString());
         builder.environment().put("MC_HOST_s3", endpoint().replace("://", "://" + ACCESS_KEY + ":" + SECRET_KEY + "@"));
         Process mc = builder.start();

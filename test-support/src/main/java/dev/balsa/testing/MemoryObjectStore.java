@@ -49,7 +49,7 @@ public final class MemoryObjectStore implements ObjectStore {
     private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
     private final Queue<Runnable> lateEffects = new ConcurrentLinkedQueue<>();
     private volatile boolean isVersioned;
- private volatile Faults faults = _ -> Outcome.SUCCEED;
+    private volatile Faults faults = _ -> Outcome.SUCCEED;
 
     /** Replaces the faults, as {@link #setDown} and {@link #block} do too. */
     public void setFaults(Faults next) {

@@ -101,7 +101,9 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                 listing.omission()
                         .map(omission -> url + " does not list backup " + backupId + ", but " + omission)
                         .orElse(url + " has no complete backup " + backupId + "; see `balsa backup list`"
-                                + (url.startsWith("s3:") ? ", and in a versioned bucket also its option --as-of" : "")));
+                                + (url.startsWith("s3:")
+                                        ? ", and in a versioned bucket also its option --as-of"
+                                        : "")));
     }
 
     CompletableFuture<BackupManifest> find(String backupId) {
@@ -170,8 +172,6 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         });
     }
 
-    
-
     /** Runs a task on the catalog's store, which need not be writable. */
     <T> CompletableFuture<T> read(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
         return broker.thread()
@@ -195,8 +195,6 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         return ObjectProblem.newBuilder().setKey(key).setProblem(String.valueOf(e.getMessage()));
     }
 
-    
-
     private CompletableFuture<Listing> list(ObjectStorage.Task<ManifestListing> manifests, BackupState state) {
         Set<String> known = state.backups().stream()
                 .map(manifest ->
@@ -205,7 +203,9 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
         return read(ObjectStorage.Pool.CONTROL, manifests)
                 .thenCompose(listed -> broker.thread()
                         .inBatches(
-                                listed.keys().stream().filter(key -> !known.contains(key)).toList(),
+                                listed.keys().stream()
+                                        .filter(key -> !known.contains(key))
+                                        .toList(),
                                 CONCURRENT_READS,
                                 key -> read(ObjectStorage.Pool.CONTROL, store -> listOne(store, key)))
                         .thenApply(parts -> join(parts, listed.omission())));
@@ -219,7 +219,8 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                         .build());
         return new Listing(
                 parts.stream().flatMap(part -> part.unknown.stream()).toList(),
-                Stream.concat(omitted, parts.stream().flatMap(part -> part.problems.stream())).toList());
+                Stream.concat(omitted, parts.stream().flatMap(part -> part.problems.stream()))
+                        .toList());
     }
 
     private Listing listOne(ObjectStore store, String key) throws IOException {

@@ -43,7 +43,7 @@ final class BackupLocks implements StoreWalk.Visitor {
     private final BackupDependencies broker;
     private final BackupManifest manifest;
     private final Predicate<String> isIntact;
- private final BooleanSupplier isWanted;
+    private final BooleanSupplier isWanted;
     private final Runnable onChecked;
     private Lock wanted = new Lock(Instant.EPOCH, false);
     private Instant earliest = Instant.MAX;
@@ -55,10 +55,16 @@ final class BackupLocks implements StoreWalk.Visitor {
      * @param isIntact false for the keys of damaged objects, which have nothing left to protect
      * @param isWanted ends the work once it is false
      */
-    BackupLocks(BackupDependencies broker, BackupManifest manifest, Predicate<String> isIntact, BooleanSupplier isWanted, Runnable onChecked) {
+    BackupLocks(
+            BackupDependencies broker,
+            BackupManifest manifest,
+            Predicate<String> isIntact,
+            BooleanSupplier isWanted,
+            Runnable onChecked) {
         this.broker = broker;
         this.manifest = manifest;
-        this.isIntact = isIntact; this.isWanted = isWanted;
+        this.isIntact = isIntact;
+        this.isWanted = isWanted;
         this.onChecked = onChecked;
     }
 
@@ -68,10 +74,13 @@ final class BackupLocks implements StoreWalk.Visitor {
         if (protection.getUntilMs() == 0) {
             return protection.build();
         }
-        String manifestKey = new ObjectKeys(manifest.getBackup().getClusterId()).manifest(manifest.getBackup().getBackupId());
+        String manifestKey = new ObjectKeys(manifest.getBackup().getClusterId())
+                .manifest(manifest.getBackup().getBackupId());
         for (String key : List.of(manifestKey, manifest.getContents().getKey())) {
             try {
-                long untilMs = Math.max(untilMs(store, key), untilMs(store, ObjectKeys.otherCopy(key).orElse(key)));
+                long untilMs = Math.max(
+                        untilMs(store, key),
+                        untilMs(store, ObjectKeys.otherCopy(key).orElse(key)));
                 protection.setUntilMs(Math.min(protection.getUntilMs(), untilMs));
             } catch (ObjectStoreException e) {
                 if (e.kind() != Kind.MISCONFIGURED) {
@@ -96,17 +105,22 @@ final class BackupLocks implements StoreWalk.Visitor {
 
     /** A refusal does not fail the backup, which is still better than none. */
     CompletableFuture<BackupProtection> extend() {
-        return broker.store(ObjectStorage.Pool.BACKUP, store -> readContents(store)).thenCompose(lock -> {
-            if (lock.isEmpty()) {
-                return CompletableFuture.completedFuture(
-                        BackupProtection.newBuilder().setUnknown(refusal().isPresent()).build());
-            }
-            wanted = lock.get();
-            return new StoreWalk(broker, this, WIDTH).backups(List.of(manifest)).thenApply(_ -> BackupProtection.newBuilder()
-                    .setUntilMs(Collections.min(List.of(earliest, wanted.until())).toEpochMilli())
-                    .setIncomplete(refusal().isPresent())
-                    .build());
-        });
+        return broker.store(ObjectStorage.Pool.BACKUP, store -> readContents(store))
+                .thenCompose(lock -> {
+                    if (lock.isEmpty()) {
+                        return CompletableFuture.completedFuture(BackupProtection.newBuilder()
+                                .setUnknown(refusal().isPresent())
+                                .build());
+                    }
+                    wanted = lock.get();
+                    return new StoreWalk(broker, this, WIDTH)
+                            .backups(List.of(manifest))
+                            .thenApply(_ -> BackupProtection.newBuilder()
+                                    .setUntilMs(Collections.min(List.of(earliest, wanted.until()))
+                                            .toEpochMilli())
+                                    .setIncomplete(refusal().isPresent())
+                                    .build());
+                });
     }
 
     /** The check may have failed to repair one of the two copies. */
@@ -137,13 +151,21 @@ final class BackupLocks implements StoreWalk.Visitor {
     @Override
     public CompletableFuture<?> visit(long sequence, List<NeededObject> objects, Set<String> shared) {
         Lock lock = wanted;
-        return broker.thread().inBatches(objects.stream().filter(needed -> isIntact.test(needed.key())).toList(), WIDTH, needed -> !isWanted.getAsBoolean()
-                ? Futures.failed(Failures.noLeader("this broker no longer runs the job"))
-                : broker.store(ObjectStorage.Pool.BACKUP, store -> protect(store, needed.object(), lock))
-                        .thenAccept(until -> {
-                            earliest = until.isBefore(earliest) ? until : earliest;
-                            onChecked.run();
-                        }));
+        return broker.thread()
+                .inBatches(
+                        objects.stream()
+                                .filter(needed -> isIntact.test(needed.key()))
+                                .toList(),
+                        WIDTH,
+                        needed -> !isWanted.getAsBoolean()
+                                ? Futures.failed(Failures.noLeader("this broker no longer runs the job"))
+                                : broker.store(
+                                                ObjectStorage.Pool.BACKUP,
+                                                store -> protect(store, needed.object(), lock))
+                                        .thenAccept(until -> {
+                                            earliest = until.isBefore(earliest) ? until : earliest;
+                                            onChecked.run();
+                                        }));
     }
 
     @Override
@@ -153,24 +175,26 @@ final class BackupLocks implements StoreWalk.Visitor {
 
     /** Returns until when the object is locked. Blocks. */
     private Instant protect(ObjectStore store, StoredObject object, Lock lock) throws IOException {
-            Optional<Lock> current = read(store, object);
-            Instant until = current.map(Lock::until).orElse(Instant.EPOCH);
-            boolean isCompliance = current.map(Lock::isCompliance).orElse(lock.isCompliance());
-            boolean isOwn = object.getKey().startsWith(broker.objects().keys().backupData(manifest.getBackup().getBackupId()));
-            if (!until.isBefore(lock.until().minus(isOwn ? UPLOAD_TIME : Duration.ZERO))
-                    && (isCompliance || !lock.isCompliance())) {
-                return until;
-            }
-            StoredObjects.requirePresent(store, object);
-            if (isCompliance != lock.isCompliance()) {
-                // The mode of a lock cannot be changed, and SeaweedFS 4.18 gives a copy the lock of its source.
-                store.put(object.getKey(), object.getSizeBytes(), () -> StoredObjects.open(store, object));
-                return read(store, object).map(Lock::until).orElse(Instant.EPOCH);
-            }
-            return refusal().isPresent() ? until : extend(store, object, lock).orElse(until);
+        Optional<Lock> current = read(store, object);
+        Instant until = current.map(Lock::until).orElse(Instant.EPOCH);
+        boolean isCompliance = current.map(Lock::isCompliance).orElse(lock.isCompliance());
+        boolean isOwn = object.getKey()
+                .startsWith(
+                        broker.objects().keys().backupData(manifest.getBackup().getBackupId()));
+        if (!until.isBefore(lock.until().minus(isOwn ? UPLOAD_TIME : Duration.ZERO))
+                && (isCompliance || !lock.isCompliance())) {
+            return until;
         }
+        StoredObjects.requirePresent(store, object);
+        if (isCompliance != lock.isCompliance()) {
+            // The mode of a lock cannot be changed, and SeaweedFS 4.18 gives a copy the lock of its source.
+            store.put(object.getKey(), object.getSizeBytes(), () -> StoredObjects.open(store, object));
+            return read(store, object).map(Lock::until).orElse(Instant.EPOCH);
+        }
+        return refusal().isPresent() ? until : extend(store, object, lock).orElse(until);
+    }
 
- private Optional<Instant> extend(ObjectStore store, StoredObject object, Lock lock) throws IOException {
+    private Optional<Instant> extend(ObjectStore store, StoredObject object, Lock lock) throws IOException {
         Instant until = lock.until().plus(MARGIN).truncatedTo(ChronoUnit.SECONDS);
         try {
             store.setLock(object.getKey(), new Lock(until, lock.isCompliance()));

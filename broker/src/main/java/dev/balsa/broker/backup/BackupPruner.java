@@ -49,14 +49,16 @@ final class BackupPruner {
         plan(image)
                 .ifPresent(plan -> work = broker.thread()
                         .adopt(new BackupRemoval(broker)
-                                .requirePermitted(plan.expired.getFirst().getBackup().getBackupId())
+                                .requirePermitted(
+                                        plan.expired.getFirst().getBackup().getBackupId())
                                 .thenCompose(_ -> prune(plan, image.backups())))
                         .exceptionallyCompose(thrown -> {
                             LOG.debug(
                                     "Cannot delete expired backups yet: {}",
                                     Futures.failure(thrown).message());
                             plannedVersion = -1;
-                            boolean isRefused = broker.objects().stats().refusedDeletion().isPresent();
+                            boolean isRefused =
+                                    broker.objects().stats().refusedDeletion().isPresent();
                             return broker.thread().delay(isRefused ? REFUSED_RETRY_MS : RETRY_MS);
                         }));
     }
@@ -104,8 +106,9 @@ final class BackupPruner {
             lost.forEach(damage -> broker.objects().suspect(damage.getKey()));
             return lost.isEmpty()
                     ? broker.submit(new ControllerCommand.ChangeBackups(
-                            image -> delete(plan, image).withScrub(check::addRepairs)))
-                            .thenCompose(_ -> remove(plan)) : Futures.failed(Failure.of(
+                                    image -> delete(plan, image).withScrub(check::addRepairs)))
+                            .thenCompose(_ -> remove(plan))
+                    : Futures.failed(Failure.of(
                             ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
         });
     }
@@ -115,7 +118,9 @@ final class BackupPruner {
                 .map(manifest -> manifest.getBackup().getBackupId())
                 .filter(broker.metadata().image().backups()::isUnwanted)
                 .toList();
-        return broker.thread().inBatches(backupIds, 1, new BackupRemoval(broker)::remove).thenAccept(_ -> {});
+        return broker.thread()
+                .inBatches(backupIds, 1, new BackupRemoval(broker)::remove)
+                .thenAccept(_ -> {});
     }
 
     private BackupState delete(Plan plan, MetadataImage image) {

@@ -45,7 +45,8 @@ record BackupRemoval(BackupDependencies broker) {
                 // A concurrent removal has ended the deletion, one way or the other.
                 return image.backups().backup(backupId).isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : Futures.failed(Failures.noLeader("the deletion of backup " + backupId + " was undone; retry"));
+                        : Futures.failed(
+                                Failures.noLeader("the deletion of backup " + backupId + " was undone; retry"));
             }
             return broker.store(ObjectStorage.Pool.CONTROL, store -> deleteManifest(store, backupId))
                     .thenCompose(refusal -> refusal.map(this::undo)

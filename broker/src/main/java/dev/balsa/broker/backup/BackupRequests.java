@@ -86,7 +86,8 @@ public final class BackupRequests implements BackupApi.Operations {
                 job,
                 image -> new BackupCatalog(broker, request.getSourceUrl())
                         .find(request.getBackupId())
-                        .thenCompose(manifest -> adopt(request, manifest, image.backups()).thenApply(_ -> manifest))
+                        .thenCompose(manifest ->
+                                adopt(request, manifest, image.backups()).thenApply(_ -> manifest))
                         .thenApply(manifest -> StoredBackupJob.newBuilder()
                                 .setJob(job)
                                 .setRestore(request)
@@ -101,9 +102,10 @@ public final class BackupRequests implements BackupApi.Operations {
         if (!request.getSourceUrl().isEmpty() || !before.deleted().contains(request.getBackupId())) {
             return CompletableFuture.completedFuture(null);
         }
-        return broker.submit(new ControllerCommand.ChangeBackups(image -> image.backups().deleted().equals(before.deleted())
-                ? BackupChanges.adopt(image.backups(), List.of(manifest))
-                : image.backups()));
+        return broker.submit(new ControllerCommand.ChangeBackups(
+                image -> image.backups().deleted().equals(before.deleted())
+                        ? BackupChanges.adopt(image.backups(), List.of(manifest))
+                        : image.backups()));
     }
 
     @Override
@@ -230,7 +232,8 @@ public final class BackupRequests implements BackupApi.Operations {
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
         return catalog.locate(backupId)
                 .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
-                        ? new BackupRemoval(broker).requirePermitted(backupId) : Futures.failed(Failures.invalid("backup " + backupId
+                        ? new BackupRemoval(broker).requirePermitted(backupId)
+                        : Futures.failed(Failures.invalid("backup " + backupId
                                 + " belongs to another cluster; delete it there. If that cluster is gone, remove " + key
                                 + " and its copy below " + ObjectKeys.MANIFEST_COPIES
                                 + " from the store, and after its last backup everything under clusters/<its id>/")))

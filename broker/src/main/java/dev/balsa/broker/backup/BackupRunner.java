@@ -147,12 +147,15 @@ final class BackupRunner implements JobRunner {
                 .thenCompose(_ -> Futures.of(() -> lostRanges(check)))
                 .thenCompose(lost -> {
                     job.phase("checking locks");
-                    var locks = new BackupLocks(broker, manifest, key -> !check.isDamaged(key), job::isActive, onChecked);
-                    return locks.extend().thenCompose(protection -> commit(
-                            manifest.toBuilder().setProtection(protection),
-                            Stream.concat(warnings.stream(), locks.warning().stream()).toList(),
-                            lost,
-                            check));
+                    var locks =
+                            new BackupLocks(broker, manifest, key -> !check.isDamaged(key), job::isActive, onChecked);
+                    return locks.extend()
+                            .thenCompose(protection -> commit(
+                                    manifest.toBuilder().setProtection(protection),
+                                    Stream.concat(warnings.stream(), locks.warning().stream())
+                                            .toList(),
+                                    lost,
+                                    check));
                 });
     }
 

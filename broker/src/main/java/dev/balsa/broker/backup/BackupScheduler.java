@@ -97,8 +97,8 @@ public final class BackupScheduler {
     private CompletableFuture<Void> review(Basis basis) {
         return catalog.listOwn()
                 .thenCompose(own -> own.unknown().isEmpty()
-                                ? CompletableFuture.completedFuture(null)
-                                : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown())));
+                        ? CompletableFuture.completedFuture(null)
+                        : change(basis, image -> BackupChanges.adopt(image.backups(), own.unknown())));
     }
 
     /** Has no effect if the basis has changed. */

@@ -94,10 +94,11 @@ final class ClaimKeeper {
             boolean isDue = checkedNanos - dueNanos >= 0;
             update = !isDue && (!isVersioned || StoreOwnership.isOnProbation(image))
                     ? CompletableFuture.completedFuture(null)
-                    : broker.store(ObjectStorage.Pool.CONTROL, ObjectStore::isVersioned).thenCompose(versioned -> {
-                        isVersioned = versioned;
-                        return renew(isDue && (hasActivity || !versioned));
-                    });
+                    : broker.store(ObjectStorage.Pool.CONTROL, ObjectStore::isVersioned)
+                            .thenCompose(versioned -> {
+                                isVersioned = versioned;
+                                return renew(isDue && (hasActivity || !versioned));
+                            });
         }
         return update;
     }

@@ -39,7 +39,6 @@ public final class GarbageCollector {
     private static final long MIN_RETRY_MS = 1_000;
     private static final int MAX_REMOVED_TOMBSTONES = 1_000;
     private static final int FAILURES_BEFORE_REPORT = 3;
-    
 
     /** Asks any broker, including this one, about its replicas. Non-blocking. */
     public interface LogStarts {
@@ -50,7 +49,8 @@ public final class GarbageCollector {
     private record Trigger(
             int term,
             List<StoredBackupJob> jobs,
-            List<String> deletedBackups, List<String> unfinishedDeletions,
+            List<String> deletedBackups,
+            List<String> unfinishedDeletions,
             long tombstones,
             long takeover,
             int fences) {}
@@ -62,7 +62,7 @@ public final class GarbageCollector {
     private final LogStarts logStarts;
     private final ObjectSweep backupData;
     private final ObjectSweep tiered;
- private final ClaimKeeper claims;
+    private final ClaimKeeper claims;
     private final Map<UUID, Long> emptySinceNanos = new TreeMap<>();
     private @Nullable Trigger handled;
     private @Nullable Deferred deferred;
@@ -78,7 +78,7 @@ public final class GarbageCollector {
     public GarbageCollector(BackupDependencies broker, LogStarts logStarts) {
         this.broker = broker;
         this.logStarts = logStarts;
- this.claims = new ClaimKeeper(broker);
+        this.claims = new ClaimKeeper(broker);
         this.backupData = new ObjectSweep(broker, broker.objects().keys().backupData());
         this.tiered = new ObjectSweep(broker, broker.objects().keys().topics());
     }
@@ -90,7 +90,8 @@ public final class GarbageCollector {
 
     /** Starts a pass if one is due. */
     public void tick() {
-        if (broker.objects().url().isEmpty() || claims.isUpdating()) { return;
+        if (broker.objects().url().isEmpty() || claims.isUpdating()) {
+            return;
         }
         MetadataImage image = broker.metadata().image();
         int term = broker.controller().leadingTerm();
@@ -121,7 +122,9 @@ public final class GarbageCollector {
         var trigger = new Trigger(
                 term,
                 image.backups().jobs(),
-                image.backups().deleted(), image.backups().deleting(), tombstones,
+                image.backups().deleted(),
+                image.backups().deleting(),
+                tombstones,
                 StoreOwnership.takeover(image),
                 image.fenced().size());
         if (!trigger.equals(handled) || broker.clock().nanos() - dueNanos >= 0) {
@@ -148,8 +151,8 @@ public final class GarbageCollector {
         CompletableFuture<Void> claimed = claims.update(start);
         return claimed.thenCompose(_ -> markEndOfManifests())
                 .exceptionally(_ -> null)
-                .thenCompose(_ -> broker.thread()
-                        .inBatches(start.backups().deleting(), 1, new BackupRemoval(broker)::remove))
+                .thenCompose(_ ->
+                        broker.thread().inBatches(start.backups().deleting(), 1, new BackupRemoval(broker)::remove))
                 .thenCompose(_ -> new StoreOwnership(broker).requireMayDelete())
                 .thenCompose(image -> claims.mayCollect()
                         ? CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)
@@ -191,8 +194,8 @@ public final class GarbageCollector {
 
     private CompletableFuture<Void> collectDeleted(MetadataImage image) {
         deferred = null;
-        CompletableFuture<Set<String>> unlisted = image.hasTieredTopics() ? findUnlisted(image)
-                : CompletableFuture.completedFuture(Set.of());
+        CompletableFuture<Set<String>> unlisted =
+                image.hasTieredTopics() ? findUnlisted(image) : CompletableFuture.completedFuture(Set.of());
         return unlisted.thenCompose(keys -> broker.thread().adopt(DeletedRecords.collect(image, logStarts, keys)))
                 .thenCompose(records -> records.isEmpty()
                         ? CompletableFuture.completedFuture(null)

@@ -72,8 +72,7 @@ public record ObjectRebuild(ObjectStore store) {
         ObjectKeys keys = ObjectKeys.ofOwner(chunk.getKey());
         String name = chunk.getKey()
                 .substring(chunk.getKey().indexOf('/', keys.backupData().length()) + 1);
-        List<String> manifests =
-                ManifestListing.ofCluster(store, keys).keys().reversed();
+        List<String> manifests = ManifestListing.ofCluster(store, keys).keys().reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_OTHER_BACKUPS))) {
             StoredObject other = chunk.toBuilder()
                     .setKey(keys.backupData(ObjectKeys.backupId(manifest)) + name)
@@ -92,7 +91,8 @@ public record ObjectRebuild(ObjectStore store) {
         BackupChunk chunk = needed.chunk();
         NavigableMap<Long, byte[]> frames = new TreeMap<>();
         String folder = ObjectKeys.ofOwner(needed.key()).topics() + ObjectKeys.partitionOf(needed.key()) + "/";
-        for (NeededObject segment : segments(new ListingPages(folder), needed.topic()).reversed()) {
+        for (NeededObject segment :
+                segments(new ListingPages(folder), needed.topic()).reversed()) {
             boolean precedes = segment.endOffset() < needed.startOffset();
             if (frames.size() == chunk.getEnd() - chunk.getStart() || (precedes && frames.isEmpty())) {
                 break;

@@ -77,7 +77,8 @@ final class ObjectSweep {
             ListingPages pages, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
         return call(pages::next).thenCompose(page -> {
             if (pages.doubt().isPresent()) {
-                return Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, pages.doubt().get()));
+                return Futures.failed(Failure.of(
+                        ErrorReason.OBJECT_STORE_NOT_CONFIGURED, pages.doubt().get()));
             }
             page.stream().map(ObjectStore.Listed::key).filter(isCandidate).forEach(batch::add);
             if (!pages.hasNext()) {
@@ -106,9 +107,9 @@ final class ObjectSweep {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
                         boolean isCurrent =
                                 after.backups().deleted().equals(image.backups().deleted())
-                                // The store can still refuse these deletions.
-                                && image.backups().deleting().isEmpty()
-                                && after.fenced().equals(basis.fenced());
+                                        // The store can still refuse these deletions.
+                                        && image.backups().deleting().isEmpty()
+                                        && after.fenced().equals(basis.fenced());
                         return isCurrent
                                 ? readManifests(image.backups(), listed)
                                         .thenApply(found -> Stream.concat(

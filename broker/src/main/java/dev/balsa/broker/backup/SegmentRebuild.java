@@ -64,8 +64,8 @@ public record SegmentRebuild(ObjectStore store) {
     /** Returns the chunks with entries of the segment, by their end. A damaged backup contributes none. */
     private NavigableMap<Long, NeededObject> chunks(String key, ScannedSegment.Outline outline) throws IOException {
         NavigableMap<Long, NeededObject> chunks = new TreeMap<>();
-        List<String> manifests = ManifestListing.ofCluster(store, ObjectKeys.ofOwner(key)).keys()
-                .reversed();
+        List<String> manifests =
+                ManifestListing.ofCluster(store, ObjectKeys.ofOwner(key)).keys().reversed();
         for (String manifest : manifests.subList(0, Math.min(manifests.size(), MAX_BACKUPS))) {
             try {
                 BackupContents contents = StoredObjects.read(

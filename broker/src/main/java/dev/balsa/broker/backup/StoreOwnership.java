@@ -62,13 +62,15 @@ record StoreOwnership(BackupDependencies broker) {
      * metadata.
      */
     CompletableFuture<MetadataImage> requireMayDelete() {
-        return check(/* overrules= */ false).thenCompose(checked -> checked.image().isStoreFrozen()
-                ? Futures.failed(Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
-                : isOnProbation(checked.image())
+        return check(/* overrules= */ false)
+                .thenCompose(checked -> checked.image().isStoreFrozen()
                         ? Futures.failed(
-                                Failures.noLeader(
-                                        "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
-                        : CompletableFuture.completedFuture(checked.image()));
+                                Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
+                        : isOnProbation(checked.image())
+                                ? Futures.failed(
+                                        Failures.noLeader(
+                                                "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
+                                : CompletableFuture.completedFuture(checked.image()));
     }
 
     /**
@@ -93,7 +95,9 @@ record StoreOwnership(BackupDependencies broker) {
             if (!isNew && checked.isPublished()) {
                 return CompletableFuture.completedFuture(false);
             }
-            return (isNew ? broker.submit(new ControllerCommand.ClaimStore(next)) : CompletableFuture.completedFuture(null))
+            return (isNew
+                            ? broker.submit(new ControllerCommand.ClaimStore(next))
+                            : CompletableFuture.completedFuture(null))
                     .thenCompose(_ -> broker.readImage())
                     .thenCompose(after -> publish(after.storeClaim()))
                     .thenApply(_ -> !checked.isOwner());
@@ -111,11 +115,14 @@ record StoreOwnership(BackupDependencies broker) {
 
     /** Reads the store first, so that the metadata has every claim of its own that the store has. */
     private CompletableFuture<Checked> check(boolean overrules) {
-        return broker.store(ObjectStorage.Pool.CONTROL, store -> Stream.of(read(store, 0), read(store, 1))
-                        .flatMap(Optional::stream)
-                        .toList())
+        return broker.store(
+                        ObjectStorage.Pool.CONTROL,
+                        store -> Stream.of(read(store, 0), read(store, 1))
+                                .flatMap(Optional::stream)
+                                .toList())
                 .thenCompose(claims -> broker.readImage().thenCompose(image -> {
-                    var own = new Stored(image.storeClaim().sequence(), image.storeClaim().token());
+                    var own = new Stored(
+                            image.storeClaim().sequence(), image.storeClaim().token());
                     long other = claims.stream()
                             .filter(claim -> !claim.equals(own))
                             .mapToLong(Stored::sequence)

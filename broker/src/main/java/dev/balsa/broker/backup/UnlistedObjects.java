@@ -32,7 +32,7 @@ final class UnlistedObjects {
     private String lastPartition = "";
 
     private Optional<ListedSegments> lastLeader = Optional.empty();
- private long keysHash;
+    private long keysHash;
 
     UnlistedObjects(BackupDependencies broker, MetadataImage image) {
         this.broker = broker;
@@ -51,8 +51,9 @@ final class UnlistedObjects {
             return CompletableFuture.completedFuture(found);
         }
         return broker.store(ObjectStorage.Pool.CONTROL, pages::next).thenCompose(page -> {
-            keysHash += page.stream().mapToLong(object -> object.key().hashCode()).sum();
- Map<String, List<String>> byPartition = page.stream()
+            keysHash +=
+                    page.stream().mapToLong(object -> object.key().hashCode()).sum();
+            Map<String, List<String>> byPartition = page.stream()
                     .map(ObjectStore.Listed::key)
                     .collect(Collectors.groupingBy(ObjectKeys::partitionOf, TreeMap::new, Collectors.toList()));
             return broker.thread()

@@ -40,7 +40,11 @@ public record BackupState(
         long revision,
         List<StoredBackupJob> jobs,
         List<BackupManifest> backups,
-        List<String> deleted, List<String> deleting, List<String> abandoned, List<String> returned, long scheduledAtMs,
+        List<String> deleted,
+        List<String> deleting,
+        List<String> abandoned,
+        List<String> returned,
+        long scheduledAtMs,
         String storeId,
         ScrubState scrub) {
     public static final BackupState INITIAL = of(BackupsChanged.getDefaultInstance());
@@ -56,7 +60,10 @@ public record BackupState(
     public BackupState {
         jobs = List.copyOf(jobs);
         backups = List.copyOf(backups);
-        deleted = List.copyOf(deleted); deleting = List.copyOf(deleting); abandoned = List.copyOf(abandoned); returned = List.copyOf(returned);
+        deleted = List.copyOf(deleted);
+        deleting = List.copyOf(deleting);
+        abandoned = List.copyOf(abandoned);
+        returned = List.copyOf(returned);
     }
 
     public Optional<StoredBackupJob> running() {
@@ -227,7 +234,8 @@ public record BackupState(
             return this;
         }
         boolean hasReturned = deleted.contains(backupId)
-                || (!backups.isEmpty() && manifest.getSequence() < backups.getFirst().getSequence());
+                || (!backups.isEmpty()
+                        && manifest.getSequence() < backups.getFirst().getSequence());
         BackupState after = withoutDeletion(backupId).withBackup(manifest);
         return hasReturned ? after.with(next -> next.addReturned(backupId)) : after;
     }
@@ -305,7 +313,10 @@ public record BackupState(
                 message.getRevision(),
                 message.getJobsList(),
                 message.getBackupsList(),
-                message.getDeletedList(), message.getDeletingList(), message.getAbandonedList(), message.getReturnedList(),
+                message.getDeletedList(),
+                message.getDeletingList(),
+                message.getAbandonedList(),
+                message.getReturnedList(),
                 message.getScheduledAtMs(),
                 message.getStoreId(),
                 message.getScrub());
@@ -316,7 +327,11 @@ public record BackupState(
                 .setRevision(revision)
                 .addAllJobs(jobs)
                 .addAllBackups(backups)
-                .addAllDeleted(deleted).addAllDeleting(deleting).addAllAbandoned(abandoned).addAllReturned(returned).setScheduledAtMs(scheduledAtMs)
+                .addAllDeleted(deleted)
+                .addAllDeleting(deleting)
+                .addAllAbandoned(abandoned)
+                .addAllReturned(returned)
+                .setScheduledAtMs(scheduledAtMs)
                 .setStoreId(storeId)
                 .setScrub(scrub)
                 .build();

@@ -19,7 +19,7 @@ public final class ListingPages {
     private final Map<String, Integer> requests = new HashMap<>();
     private String token = "";
     private boolean hasNext = true;
- private boolean isDoubtful;
+    private boolean isDoubtful;
 
     /** @param prefix ends with a slash */
     public ListingPages(String prefix) {
@@ -46,7 +46,7 @@ public final class ListingPages {
         ObjectStore.Page page = store.list(prefix, token);
         token = page.nextToken();
         hasNext = !token.isEmpty();
- isDoubtful |= page.isDoubtful();
+        isDoubtful |= page.isDoubtful();
         return page.objects().stream()
                 .filter(object -> object.key().startsWith(prefix))
                 .toList();

@@ -67,7 +67,10 @@ public record ManifestListing(List<String> keys, Optional<String> omission, Set<
                 if (key.equals(endMarker)) {
                     endMarkers.add(key);
                 } else if (key.matches("[^/]+/[^/]+/[^/]+\\.manifest")) {
-                    keys.add(key.startsWith(ObjectKeys.MANIFESTS) ? key : ObjectKeys.otherCopy(key).orElseThrow());
+                    keys.add(
+                            key.startsWith(ObjectKeys.MANIFESTS)
+                                    ? key
+                                    : ObjectKeys.otherCopy(key).orElseThrow());
                     expected.add(endMarker);
                 }
             }

@@ -29,7 +29,8 @@ final class StoreCounters {
             readFailure = "";
         } else if (access == Access.DELETE) {
             // A policy can allow deletions in some folders only.
-            refusedDeletion = refusedDeletion.filter(refusal -> !refusal.probeKey().equals(ObjectKeys.probeBeside(key)));
+            refusedDeletion =
+                    refusedDeletion.filter(refusal -> !refusal.probeKey().equals(ObjectKeys.probeBeside(key)));
         }
         if (access != Access.OPTIONAL) {
             otherFailure = "";

@@ -219,7 +219,7 @@ public final class StoredObjects {
     }
 
     /** Returns the remaining pages of a listing, sorted by key. */
- public static List<ObjectStore.Listed> list(ObjectStore store, ListingPages pages) throws IOException {
+    public static List<ObjectStore.Listed> list(ObjectStore store, ListingPages pages) throws IOException {
         Map<String, ObjectStore.Listed> objects = new TreeMap<>();
         while (pages.hasNext()) {
             pages.next(store).forEach(object -> objects.put(object.key(), object));
@@ -258,8 +258,6 @@ public final class StoredObjects {
         }
         return manifest;
     }
-
-    
 
     /** Deletes both copies. */
     public static void deleteManifest(ObjectStore store, String key) throws IOException {

@@ -73,7 +73,8 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public void put(String key, long sizeBytes, Content content) throws IOException {
-        call(Access.OTHER, key, 0, () -> { store.put(key, sizeBytes, () -> new Progress(content.open(), sizeBytes));
+        call(Access.OTHER, key, 0, () -> {
+            store.put(key, sizeBytes, () -> new Progress(content.open(), sizeBytes));
             return key;
         });
         counters.bytesWritten.add(sizeBytes);
@@ -111,7 +112,8 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public void delete(String key) throws IOException {
-        call(Access.DELETE, key, 0, () -> { store.delete(key);
+        call(Access.DELETE, key, 0, () -> {
+            store.delete(key);
             return key;
         });
     }

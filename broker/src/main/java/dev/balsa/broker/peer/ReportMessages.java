@@ -35,7 +35,8 @@ final class ReportMessages {
                 .setClockJumpMs(report.expiry().clock().jumpMs())
                 .setClockJumpRemainingMs(report.expiry().clock().remainingMs())
                 .setRetentionPaused(report.expiry().isRetentionPaused())
-                .setStoreFailure(report.store().failure()).setStoreReadsWork(report.store().readsWork())
+                .setStoreFailure(report.store().failure())
+                .setStoreReadsWork(report.store().readsWork())
                 .setStoreCorruptReplicas(report.store().corruptReplicas())
                 .setStoreCorruptObject(report.store().corruptObject())
                 .setCollectorFailure(report.store().collectorFailure())
@@ -120,7 +121,8 @@ final class ReportMessages {
                         wire.getRetentionPaused()),
                 conditions(wire),
                 new BrokerReport.Store(
-                        wire.getStoreFailure(), wire.getStoreReadsWork(),
+                        wire.getStoreFailure(),
+                        wire.getStoreReadsWork(),
                         wire.getStoreCorruptReplicas(),
                         wire.getStoreCorruptObject(),
                         wire.getBackupOverdue(),

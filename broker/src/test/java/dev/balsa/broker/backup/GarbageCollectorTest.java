@@ -120,7 +120,8 @@ class GarbageCollectorTest {
                 case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(new MetadataRecord.StoreClaimed(claim));
                 case ControllerCommand.RemoveTombstones(List<UUID> ids) ->
                     ids.forEach(id -> commit(new MetadataRecord.TieredTopicChanged(id, true)));
-                case ControllerCommand.ChangeBackups backups -> change(assertDoesNotThrow(() -> backups.change().apply(image)));
+                case ControllerCommand.ChangeBackups backups ->
+                    change(assertDoesNotThrow(() -> backups.change().apply(image)));
                 default -> throw new AssertionError(command);
             }
             return CompletableFuture.completedFuture(
@@ -206,7 +207,8 @@ class GarbageCollectorTest {
         put(keys.manifest("z"));
         List<String> reads = new ArrayList<>();
         store.setFaults(call -> {
-            if (call.operation() == MemoryObjectStore.Operation.GET && !call.key().contains("/claims/")) {
+            if (call.operation() == MemoryObjectStore.Operation.GET
+                    && !call.key().contains("/claims/")) {
                 reads.add(call.key());
             }
             return MemoryObjectStore.Outcome.SUCCEED;
@@ -330,7 +332,7 @@ class GarbageCollectorTest {
 
     @Test
     void deletesFromAFullStore() {
- cluster.runAfter(0);
+        cluster.runAfter(0);
         store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT
                 ? MemoryObjectStore.Outcome.FAIL
                 : MemoryObjectStore.Outcome.SUCCEED);

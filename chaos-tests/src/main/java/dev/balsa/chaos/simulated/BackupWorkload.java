@@ -47,7 +47,7 @@ final class BackupWorkload implements Workload {
         this.clients = new Clients(cluster.context());
         this.pruning = new PruningOracle(cluster.machines().getFirst().store().bucket(), load::isDeleted);
         load.setReturned(cluster.machines().getFirst().store().bucket()::hasReturned);
- cluster.machines().forEach(machine -> machine.watchImages(this::onImage));
+        cluster.machines().forEach(machine -> machine.watchImages(this::onImage));
     }
 
     private void onImage(MetadataImage image) {

@@ -73,7 +73,7 @@ final class Bucket {
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
     private BiPredicate<String, String> refusedCalls = (_, _) -> false;
     private Predicate<String> isOmitted = _ -> false;
- private @Nullable ObjectLocks locks;
+    private @Nullable ObjectLocks locks;
     private long writes;
     private long spareBytes = Long.MAX_VALUE;
     private boolean expectsCorruption;
@@ -191,7 +191,7 @@ final class Bucket {
     }
 
     void putBack() {
- locks().ifPresent(all -> damaged.keySet().forEach(all::onUpload));
+        locks().ifPresent(all -> damaged.keySet().forEach(all::onUpload));
         damaged.clear();
     }
 
@@ -255,12 +255,12 @@ final class Bucket {
 
     ObjectStore.Page list(String prefix, String token) throws IOException {
         ObjectStore.Page page = objects.list(prefix, token);
-        
+
         List<ObjectStore.Listed> shown = new ArrayList<>();
         for (ObjectStore.Listed object : page.objects()) {
             if (!isOmitted.test(object.key())) {
-head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key(), size)));
-}
+                head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key(), size)));
+            }
         }
         return new ObjectStore.Page(shown, page.nextToken());
     }
@@ -309,7 +309,10 @@ head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key
 
     void putUnchecked(String key, byte[] bytes) {
         try {
-            objects.put(key, bytes); damaged.remove(key); writes++; locks().ifPresent(all -> all.onUpload(key));
+            objects.put(key, bytes);
+            damaged.remove(key);
+            writes++;
+            locks().ifPresent(all -> all.onUpload(key));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -331,7 +334,9 @@ head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key
                 }
                 locks().ifPresent(all -> all.check(
                         manifest,
-                        named.stream().map(StoredObject::getKey).filter(one -> !isDamaged(one) && !deleted.contains(one))));
+                        named.stream()
+                                .map(StoredObject::getKey)
+                                .filter(one -> !isDamaged(one) && !deleted.contains(one))));
                 backups.put(backupId, named.stream().map(StoredObject::getKey).collect(Collectors.toSet()));
                 coverage.count(Invariant.BACKUP_OBJECTS);
             }
@@ -348,7 +353,9 @@ head(object.key()).ifPresent(size -> shown.add(new ObjectStore.Listed(object.key
     }
 
     void delete(String key) {
-        deleted.add(key); writes++; if (isManifest(key)) {
+        deleted.add(key);
+        writes++;
+        if (isManifest(key)) {
             backups.remove(ObjectKeys.backupId(key));
         }
         backups.keySet().removeIf(id -> deletedBackups.contains(id) && hiddenBackups.contains(id));

@@ -16,18 +16,17 @@ import java.util.stream.Stream;
 
 /** The Object Lock of a simulated bucket. Its clock is fast, so that the locks in one run differ by days. */
 final class ObjectLocks {
-    
 
     private static final long SPEED = 7_200;
 
     private final Instant start;
- private final LongSupplier nowMs;
+    private final LongSupplier nowMs;
     private final Map<String, ObjectStore.Lock> locks = new HashMap<>();
     private Duration retention = Duration.ZERO;
     private boolean isCompliance;
 
     ObjectLocks(Instant start, LongSupplier nowMs) {
- this.start = start;
+        this.start = start;
         this.nowMs = nowMs;
     }
 
@@ -46,12 +45,16 @@ final class ObjectLocks {
 
     void onUpload(String key) {
         if (retention.isPositive()) {
-            keepLonger(key, new ObjectStore.Lock(start.plusMillis(SPEED * nowMs.getAsLong()).plus(retention), isCompliance));
+            keepLonger(
+                    key,
+                    new ObjectStore.Lock(
+                            start.plusMillis(SPEED * nowMs.getAsLong()).plus(retention), isCompliance));
         }
     }
 
     void extend(String key, ObjectStore.Lock lock) {
-        if (of(key).filter(current -> current.isCompliance() != lock.isCompliance()).isPresent()) {
+        if (of(key).filter(current -> current.isCompliance() != lock.isCompliance())
+                .isPresent()) {
             throw Invariant.BACKUP_OBJECTS.violation("The mode of the lock of " + key + " cannot be changed");
         }
         keepLonger(key, lock);
@@ -68,7 +71,8 @@ final class ObjectLocks {
             throw Invariant.BACKUP_OBJECTS.violation(key + " is locked until " + until(key) + ", not " + promised);
         });
         if (protection.getUntilMs() == 0 && !protection.getIncomplete()) {
-            throw Invariant.BACKUP_OBJECTS.violation(manifest.getBackup().getBackupId() + " has objects without a lock");
+            throw Invariant.BACKUP_OBJECTS.violation(
+                    manifest.getBackup().getBackupId() + " has objects without a lock");
         }
     }
 

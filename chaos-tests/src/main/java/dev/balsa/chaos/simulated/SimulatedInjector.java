@@ -293,7 +293,13 @@ final class SimulatedInjector {
             }
             case BOOTSTRAP_CRASH ->
                 forEach(brokers, broker -> supervisor.crashDuringStartup(broker, fault.get(Parameter.STEP)), _ -> {});
-            case STORE_OUTAGE, STORE_DELAY, STORE_ERRORS, STORE_DAMAGE, STORE_SHORT_LISTINGS, STORE_DENIED_DELETES, STORE_HANG ->
+            case STORE_OUTAGE,
+                    STORE_DELAY,
+                    STORE_ERRORS,
+                    STORE_DAMAGE,
+                    STORE_SHORT_LISTINGS,
+                    STORE_DENIED_DELETES,
+                    STORE_HANG ->
                 forEach(
                         brokers,
                         broker -> machine(broker).store().inject(fault),

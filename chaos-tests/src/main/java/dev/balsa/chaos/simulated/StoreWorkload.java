@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class StoreWorkload implements Workload {
     private static final Instant AFTER_ALL_CLOCKS = Instant.parse("2200-01-01T00:00:00Z");
 
- private final SimulatedCluster cluster;
+    private final SimulatedCluster cluster;
     private final Bucket bucket;
 
     /** The ids of the topics that a broker knew during a rollback, which may have lost their creation. */
@@ -34,7 +34,8 @@ final class StoreWorkload implements Workload {
         Randomness random = cluster.world().random("bucket");
         // A copy of a bucket would have locks of its own.
         if (!cluster.has(Feature.STORE_FORK) && random.chance(0.5)) {
-            bucket.enableVersioning(AFTER_ALL_CLOCKS, cluster.world()::nowMs).setDefault(Duration.ofDays(random.pick(List.of(0, 30, 30))), true);
+            bucket.enableVersioning(AFTER_ALL_CLOCKS, cluster.world()::nowMs)
+                    .setDefault(Duration.ofDays(random.pick(List.of(0, 30, 30))), true);
         }
         cluster.addOptions(
                 Map.of("object.store.scrub.interval.ms", "5000", "object.store.scrub.bytes.per.second", "1000000000"));

@@ -47,7 +47,7 @@ public final class BackupLoad {
     private final Map<String, Long> listedMs = new ConcurrentHashMap<>();
     private final Set<String> markedDamaged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger racingTurns = new AtomicInteger();
- private volatile Predicate<String> hasReturned = _ -> false;
+    private volatile Predicate<String> hasReturned = _ -> false;
 
     /** @param nowMs the clock of {@link ClientProcess#nowMs} */
     public BackupLoad(WorkloadContext context, LongSupplier nowMs) {

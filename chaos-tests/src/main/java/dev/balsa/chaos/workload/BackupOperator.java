@@ -185,7 +185,9 @@ public final class BackupOperator extends ScriptedClient {
 
     private void list(Runnable then) {
         ask(BackupServiceGrpc.getListBackupsMethod(), ListBackupsRequest.getDefaultInstance(), response -> {
-            backups = response.getBackupsList().stream().filter(backup -> !load.hasReturned(backup.getBackupId())).toList();
+            backups = response.getBackupsList().stream()
+                    .filter(backup -> !load.hasReturned(backup.getBackupId()))
+                    .toList();
             hasListingProblems = response.getProblemsCount() > 0;
             for (Backup backup : backups) {
                 listed.add(backup.getBackupId());

@@ -77,7 +77,11 @@ class ProtectedBucketTest {
             cluster.advance(Duration.ofMillis(170));
             GetClusterResponse health = cluster.via(1).health();
             assertEquals(List.of(), health.getProblemsList());
-            assertEquals(List.of(NOT_DELETED), health.getWarningsList().stream().map(ClusterProblem::getKind).toList());
+            assertEquals(
+                    List.of(NOT_DELETED),
+                    health.getWarningsList().stream()
+                            .map(ClusterProblem::getKind)
+                            .toList());
             assertTrue(backups.list().getBackupsCount() >= count);
             count = backups.list().getBackupsCount();
         }
@@ -106,7 +110,11 @@ class ProtectedBucketTest {
             return backups.status().getLatest();
         });
         Map<String, byte[]> versions = contents();
-        cluster.eventually(() -> assertEquals(List.of(), keysOf(expired).stream().filter(key -> key.endsWith(".contents")).toList()));
+        cluster.eventually(() -> assertEquals(
+                List.of(),
+                keysOf(expired).stream()
+                        .filter(key -> key.endsWith(".contents"))
+                        .toList()));
 
         versions.forEach(store::put);
         cluster.advance(Duration.ofSeconds(30));
@@ -165,7 +173,9 @@ class ProtectedBucketTest {
         BackupJob job = backups.complete(backups.create(""));
         assertTrue(job.getWarnings(0).contains("may not protect"), job::toString);
         backups.awaitHealth(UNPROTECTED, "s3:PutObjectRetention");
-        assertEquals(0, backups.describe(backups.status().getLatest()).getProtection().getUntilMs());
+        assertEquals(
+                0,
+                backups.describe(backups.status().getLatest()).getProtection().getUntilMs());
 
         store.refuse((operation, _) -> operation.equals("lock"));
         assertTrue(backups.describe(backups.backUp()).getProtection().getUnknown());
@@ -197,11 +207,13 @@ class ProtectedBucketTest {
 
     private void assertProtected(Backup backup, Instant now, int days) {
         Instant until = now.plus(Duration.ofDays(days));
-        assertEquals(until.toEpochMilli(), backups.describe(backup).getProtection().getUntilMs());
+        assertEquals(
+                until.toEpochMilli(), backups.describe(backup).getProtection().getUntilMs());
         List<String> needed = new ArrayList<>();
         assertDoesNotThrow(() -> StoredObjects.walk(
                 store.objects(),
-                StoredObjects.readManifest(store.objects(), new ObjectKeys(backup.getClusterId()).manifest(backup.getBackupId())),
+                StoredObjects.readManifest(
+                        store.objects(), new ObjectKeys(backup.getClusterId()).manifest(backup.getBackupId())),
                 object -> StoredObjects.copies(object).forEach(copy -> needed.add(copy.getKey()))));
         assertTrue(needed.containsAll(topic.objects(".log")));
         for (String key : needed) {
@@ -221,10 +233,14 @@ class ProtectedBucketTest {
     }
 
     private List<String> keysOf(Backup backup) {
-        return store.keys("").stream().filter(key -> key.contains(backup.getBackupId())).toList();
+        return store.keys("").stream()
+                .filter(key -> key.contains(backup.getBackupId()))
+                .toList();
     }
 
     private Map<String, byte[]> contents() {
-        return store.keys("").stream().filter(key -> !key.contains("/markers/")).collect(Collectors.toMap(key -> key, store::get));
+        return store.keys("").stream()
+                .filter(key -> !key.contains("/markers/"))
+                .collect(Collectors.toMap(key -> key, store::get));
     }
 }

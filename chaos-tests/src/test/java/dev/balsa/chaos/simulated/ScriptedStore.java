@@ -37,11 +37,11 @@ public final class ScriptedStore {
     }
 
     /**
- * Turns on versioning, and locks later uploads for this time unless it is zero.
- *
- * @param now the time at which the clock of the store stands still; only the first call sets it
- */
- public void setDefaultRetention(Instant now, Duration retention, boolean isCompliance) {
+     * Turns on versioning, and locks later uploads for this time unless it is zero.
+     *
+     * @param now the time at which the clock of the store stands still; only the first call sets it
+     */
+    public void setDefaultRetention(Instant now, Duration retention, boolean isCompliance) {
         bucket.enableVersioning(now, () -> 0).setDefault(retention, isCompliance);
     }
 

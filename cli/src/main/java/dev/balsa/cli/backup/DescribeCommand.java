@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        description = "Shows the topics, offsets and options in a backup, until when it is locked, and what it is known to have lost.",
+        description =
+                "Shows the topics, offsets and options in a backup, until when it is locked, and what it is known to have lost.",
         footer = {"", "Example:", "  balsa backup describe 20250131-040000-3fa9c1d2"})
 final class DescribeCommand extends AdminCommand {
     @Mixin

@@ -13,7 +13,13 @@ import picocli.CommandLine.Mixin;
         name = "list",
         description =
                 "Lists the backups in the object store, newest first: those of this cluster, and then those of others.",
-        footer = {"", "Examples:", "  balsa backup list", "  balsa backup list --from s3://backups/production", "  balsa backup list --from s3://backups/production --as-of 2026-03-01T04:00:00Z"})
+        footer = {
+            "",
+            "Examples:",
+            "  balsa backup list",
+            "  balsa backup list --from s3://backups/production",
+            "  balsa backup list --from s3://backups/production --as-of 2026-03-01T04:00:00Z"
+        })
 final class ListCommand extends AdminCommand {
     @Mixin
     private Source source = new Source();

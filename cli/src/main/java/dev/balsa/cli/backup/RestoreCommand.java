@@ -91,8 +91,8 @@ final class RestoreCommand extends AdminCommand {
     }
 
     private BackupJob start() throws IOException {
-        var options =
-                new RestoreOptions(replicationFactor, Units.expand(configs), source.url(admin().backups()), dryRun, partial, pastBackup);
+        var options = new RestoreOptions(
+                replicationFactor, Units.expand(configs), source.url(admin().backups()), dryRun, partial, pastBackup);
         if (topic != null && !topic.isEmpty()) {
             return admin().backups().restoreTopic(backupId, topic, newName == null ? topic : newName, options);
         }

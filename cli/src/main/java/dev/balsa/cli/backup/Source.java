@@ -36,14 +36,17 @@ final class Source {
         Instant time = time(asOf);
         String store = url.isEmpty() ? backups.status().storeUrl() : url;
         if (!store.startsWith("s3:")) {
-            throw new CommandFailure(ExitCode.USAGE, "--as-of needs a versioned S3 bucket", "--from s3://BUCKET/PREFIX");
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--as-of needs a versioned S3 bucket", "--from s3://BUCKET/PREFIX");
         }
         return store + "?as-of=" + time;
     }
 
     private static Instant time(String text) {
         try {
-            Instant time = Units.isTimeAgo(text) ? Instant.now().minus(Units.duration(text.substring(1))) : Instant.parse(text);
+            Instant time = Units.isTimeAgo(text)
+                    ? Instant.now().minus(Units.duration(text.substring(1)))
+                    : Instant.parse(text);
             if (time.isAfter(Instant.now())) {
                 throw new CommandFailure(ExitCode.USAGE, text + " is in the future", "--as-of -2h");
             }

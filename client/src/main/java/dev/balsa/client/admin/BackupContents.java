@@ -11,7 +11,8 @@ import java.util.TreeMap;
  * @param topics ordered by name
  * @param lost what the scrub has found, if the backup is this cluster's; covers up to 64 objects
  */
-public record BackupContents(BackupDescription backup, List<Topic> topics, List<LostRange> lost, Protection protection) {
+public record BackupContents(
+        BackupDescription backup, List<Topic> topics, List<LostRange> lost, Protection protection) {
     public BackupContents {
         topics = List.copyOf(topics);
         lost = List.copyOf(lost);

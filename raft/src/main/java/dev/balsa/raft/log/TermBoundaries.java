@@ -28,7 +28,12 @@ public final class TermBoundaries {
             return;
         }
         int lastTerm = lastKnownTerm();
-        Check.that(term >= lastTerm || term == EntryId.UNKNOWN_TERM, "entry {} has term {}, expected at least the previous term {}", index, term, lastTerm);
+        Check.that(
+                term >= lastTerm || term == EntryId.UNKNOWN_TERM,
+                "entry {} has term {}, expected at least the previous term {}",
+                index,
+                term,
+                lastTerm);
         if (size == terms.length) {
             firstIndexes = Arrays.copyOf(firstIndexes, size * 2);
             terms = Arrays.copyOf(terms, size * 2);

@@ -1,6 +1,5 @@
 package dev.balsa.system.disaster;
 
-import dev.balsa.system.S3Server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +16,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetSpec;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.system.S3Server;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,11 +79,17 @@ class LockedBucketTest {
                 shop.workOneDay();
                 lost.killAll();
             }
-            
+
             Instant before = Instant.now();
             attack(root);
 
-            try (ProcessCluster cluster = start(s3, "new", Files.createDirectory(directory.resolve("store")).toUri().toString(), "cluster-is-gone.md");
+            try (ProcessCluster cluster = start(
+                            s3,
+                            "new",
+                            Files.createDirectory(directory.resolve("store"))
+                                    .toUri()
+                                    .toString(),
+                            "cluster-is-gone.md");
                     BalsaAdmin admin = new BalsaAdmin(cluster.clientOptions())) {
                 var runbook = new Runbook(directory, cluster.bootstrap(), URL, clusterId);
                 runbook.set("before", before.toString());
@@ -92,10 +98,17 @@ class LockedBucketTest {
 
                 assertEquals(ends, admin.groups().committed(Shop.GROUP));
                 ends.forEach((partition, end) -> {
-                    assertEquals(end, admin.listOffset(partition, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED));
+                    assertEquals(
+                            end, admin.listOffset(partition, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED));
                     assertFalse(shop.committed(partition, end).isEmpty());
-                    assertEquals(shop.committed(partition, end), Readers.balsa(cluster.bootstrap(), partition, end), partition::toString);
-                    assertEquals(shop.committed(partition, end), Readers.kafka(cluster.kafkaBootstrap(), partition, end), partition::toString);
+                    assertEquals(
+                            shop.committed(partition, end),
+                            Readers.balsa(cluster.bootstrap(), partition, end),
+                            partition::toString);
+                    assertEquals(
+                            shop.committed(partition, end),
+                            Readers.kafka(cluster.kafkaBootstrap(), partition, end),
+                            partition::toString);
                 });
             }
             assertLocked(s3, clusterId, before, protectedUntil);
@@ -108,24 +121,31 @@ class LockedBucketTest {
         cluster.balsa("backup", "create").expectSuccess();
         BackupJob job = admin.backups().status().jobs().getFirst();
         assertEquals(List.of(), job.warnings());
-        Instant until = Instant.ofEpochMilli(admin.backups().describe(job.backupId(), "").protection().untilMs());
+        Instant until = Instant.ofEpochMilli(
+                admin.backups().describe(job.backupId(), "").protection().untilMs());
         assertTrue(Duration.between(promised, until).abs().toMinutes() < 30, until::toString);
         return until;
     }
 
     /** Also tries to remove every version, with the right to bypass the governance mode. */
     private static void attack(S3Client root) {
-        List<ObjectVersion> versions = root.listObjectVersionsPaginator(request -> request.bucket(BUCKET)).versions().stream().toList();
+        List<ObjectVersion> versions =
+                root.listObjectVersionsPaginator(request -> request.bucket(BUCKET)).versions().stream()
+                        .toList();
         int locked = 0;
         for (ObjectVersion version : versions) {
             try {
-                root.deleteObject(request -> request.bucket(BUCKET).key(version.key()).versionId(version.versionId()).bypassGovernanceRetention(true));
+                root.deleteObject(request -> request.bucket(BUCKET)
+                        .key(version.key())
+                        .versionId(version.versionId())
+                        .bypassGovernanceRetention(true));
             } catch (S3Exception refused) {
                 assertEquals(400, refused.statusCode());
                 locked++;
             }
             if (version.key().hashCode() % 2 == 0) {
-                root.putObject(request -> request.bucket(BUCKET).key(version.key()), RequestBody.fromString("encrypted"));
+                root.putObject(
+                        request -> request.bucket(BUCKET).key(version.key()), RequestBody.fromString("encrypted"));
             } else {
                 root.deleteObject(request -> request.bucket(BUCKET).key(version.key()));
             }
@@ -136,9 +156,14 @@ class LockedBucketTest {
     private static void assertLocked(S3Server s3, String clusterId, Instant before, Instant until) throws IOException {
         s3.systemProperties().forEach(System::setProperty);
         try (ObjectStore store = VersionedBucketTest.open(s3, URL + "?as-of=" + before)) {
-            String newest = ManifestListing.ofCluster(store, new ObjectKeys(clusterId)).keys().getLast();
+            String newest = ManifestListing.ofCluster(store, new ObjectKeys(clusterId))
+                    .keys()
+                    .getLast();
             List<StoredObject> needed = new ArrayList<>();
-            StoredObjects.walk(store, StoredObjects.readManifest(store, newest), object -> needed.addAll(StoredObjects.copies(object)));
+            StoredObjects.walk(
+                    store,
+                    StoredObjects.readManifest(store, newest),
+                    object -> needed.addAll(StoredObjects.copies(object)));
             for (StoredObject object : needed) {
                 ObjectStore.Lock lock = store.lock(object.getKey()).orElseThrow();
                 assertTrue(lock.isCompliance() && !lock.until().isBefore(until), object.getKey() + " has " + lock);
@@ -152,12 +177,15 @@ class LockedBucketTest {
         root.putObjectLockConfiguration(request -> request.bucket(BUCKET)
                 .objectLockConfiguration(configuration -> configuration
                         .objectLockEnabled("Enabled")
-                        .rule(rule -> rule.defaultRetention(retention -> retention.mode(mode).days(days)))));
+                        .rule(rule -> rule.defaultRetention(
+                                retention -> retention.mode(mode).days(days)))));
     }
 
     /** @param guide its first JSON block is the policy of the brokers */
-    private static ProcessCluster start(S3Server s3, String name, String url, String guide) throws IOException, InterruptedException {
-        Matcher policy = Pattern.compile("(?s)```json\\n(.*?)```").matcher(Files.readString(Path.of("../docs/guides", guide)));
+    private static ProcessCluster start(S3Server s3, String name, String url, String guide)
+            throws IOException, InterruptedException {
+        Matcher policy =
+                Pattern.compile("(?s)```json\\n(.*?)```").matcher(Files.readString(Path.of("../docs/guides", guide)));
         assertTrue(policy.find(), guide);
         List<String> configs = List.of(
                 "journal.file.bytes=4MiB",
@@ -166,7 +194,8 @@ class LockedBucketTest {
                 "log.retention.check.interval.ms=200",
                 "object.store.url=" + url,
                 "object.store.s3.endpoint=" + s3.endpoint());
-        ProcessCluster cluster = ProcessCluster.in(HOME.resolve(name), 1, configs).environment(s3.addUser(name, policy.group(1)));
+        ProcessCluster cluster =
+                ProcessCluster.in(HOME.resolve(name), 1, configs).environment(s3.addUser(name, policy.group(1)));
         cluster.up();
         return cluster;
     }

@@ -38,7 +38,8 @@ final class Runbook {
     Runbook(Path directory, String bootstrap, String oldUrl, String lostClusterId) throws IOException {
         variables = Files.writeString(directory.resolve("variables"), "");
         output = directory.resolve("output");
-        environment = new HashMap<>(Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId));
+        environment = new HashMap<>(
+                Map.of("BALSA_BOOTSTRAP", bootstrap, "BALSA_STATE", directory.toString(), "cluster", lostClusterId));
         Matcher page = HEADING_OR_BLOCK.matcher(Files.readString(Path.of("../docs/guides/cluster-is-gone.md")));
         String heading = "";
         while (page.find()) {

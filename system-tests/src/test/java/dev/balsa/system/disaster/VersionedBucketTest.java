@@ -1,7 +1,5 @@
 package dev.balsa.system.disaster;
 
-import dev.balsa.system.S3Server;
-import java.net.URI;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +8,9 @@ import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStore.Listed;
 import dev.balsa.log.io.ObjectStoreProvider;
+import dev.balsa.system.S3Server;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +40,8 @@ class VersionedBucketTest {
         return ServiceLoader.load(ObjectStoreProvider.class)
                 .findFirst()
                 .orElseThrow()
-                .open(new ObjectStoreProvider.Settings(URI.create(url), server.endpoint(), "", true, Duration.ofSeconds(60)));
+                .open(new ObjectStoreProvider.Settings(
+                        URI.create(url), server.endpoint(), "", true, Duration.ofSeconds(60)));
     }
 
     @ParameterizedTest
@@ -55,7 +56,8 @@ class VersionedBucketTest {
                     store.put("a/1-unversioned", new byte[1]);
                     store.put("b/1-unversioned", new byte[1]);
                 }
-                root.putBucketVersioning(request -> request.bucket(S3Server.BUCKET).versioningConfiguration(versioning -> versioning.status("Enabled")));
+                root.putBucketVersioning(request -> request.bucket(S3Server.BUCKET)
+                        .versioningConfiguration(versioning -> versioning.status("Enabled")));
                 assertListings(server);
             } finally {
                 server.systemProperties().keySet().forEach(System::clearProperty);
@@ -81,7 +83,11 @@ class VersionedBucketTest {
             store.put("a/3-object", new byte[2]);
             store.put("a/3-object.copy", new byte[9]);
             store.put("b/3-object", new byte[3]);
-            List<Listed> first = List.of(new Listed("a/1-unversioned", 1), new Listed("a/2-overwritten", 6), new Listed("a/3-object", 2), new Listed("a/3-object.copy", 9));
+            List<Listed> first = List.of(
+                    new Listed("a/1-unversioned", 1),
+                    new Listed("a/2-overwritten", 6),
+                    new Listed("a/3-object", 2),
+                    new Listed("a/3-object.copy", 9));
             List<Listed> second = List.of(new Listed("b/1-unversioned", 1), new Listed("b/3-object", 3));
             assertEquals(first, StoredObjects.list(store, "a/"));
             assertEquals(second, StoredObjects.list(store, "b/"));
@@ -94,12 +100,14 @@ class VersionedBucketTest {
             store.put("b/4-later", new byte[5]);
             store.delete("a/3-object.copy");
 
-            assertEquals(List.of(new Listed("b/3-object", 4), new Listed("b/4-later", 5)), StoredObjects.list(store, "b/"));
+            assertEquals(
+                    List.of(new Listed("b/3-object", 4), new Listed("b/4-later", 5)), StoredObjects.list(store, "b/"));
             assertEquals(first.subList(0, 3), StoredObjects.list(store, "a/"));
             try (ObjectStore past = open(server, URL + "?as-of=" + before)) {
                 assertEquals(first, StoredObjects.list(past, "a/"));
                 assertEquals(second, StoredObjects.list(past, "b/"));
-                for (Listed object : Stream.concat(first.stream(), second.stream()).toList()) {
+                for (Listed object :
+                        Stream.concat(first.stream(), second.stream()).toList()) {
                     assertEquals(OptionalLong.of(object.sizeBytes()), past.head(object.key()), object::key);
                     assertEquals(object.sizeBytes(), past.get(object.key(), 0, 99).length, object::key);
                 }

@@ -89,7 +89,7 @@ final class PartitionSalvage {
 
     private record Listed(List<NeededObject> segments, Optional<String> doubt) {}
 
-/** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
+    /** Returns the segments in the store if any of them adds to the backup, and otherwise none. */
     private CompletableFuture<List<NeededObject>> listSegments(boolean isDescriptionLost) {
         if (!request.getPastBackup() && !isDescriptionLost) {
             return CompletableFuture.completedFuture(List.of());

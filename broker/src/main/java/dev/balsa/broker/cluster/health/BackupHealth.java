@@ -41,7 +41,9 @@ public record BackupHealth(BackupState state) {
                 return Optional.of(backup + locked + ", because the store has refused to extend the locks of older"
                         + " objects; allow s3:PutObjectRetention, and run `balsa backup create`");
             }
-            return retentionMs > 0 && protection.getUntilMs() < manifest.getBackup().getCutTimeMs() + retentionMs - LOCK_TOLERANCE_MS
+            return retentionMs > 0
+                            && protection.getUntilMs()
+                                    < manifest.getBackup().getCutTimeMs() + retentionMs - LOCK_TOLERANCE_MS
                     ? Optional.of(backup + locked + ", although the bucket's default retention is "
                             + Duration.ofMillis(retentionMs).toDays() + " days; run `balsa backup create`")
                     : Optional.empty();

@@ -68,7 +68,9 @@ public record BrokerReport(
      * @param options those of the store and of backups that it has from its configuration file
      */
     public record Store(
-            String failure, boolean readsWork, int corruptReplicas,
+            String failure,
+            boolean readsWork,
+            int corruptReplicas,
             String corruptObject,
             boolean isBackupOverdue,
             String collectorFailure,

@@ -44,7 +44,7 @@ final class ObjectStoreFindings {
         }
         addUploads(partitions);
         new BackupHealth(backups).failure().ifPresent(message -> warn(Kind.BACKUP_FAILED, message));
- new BackupHealth(backups).unprotected().ifPresent(message -> warn(Kind.BACKUP_UNPROTECTED, message));
+        new BackupHealth(backups).unprotected().ifPresent(message -> warn(Kind.BACKUP_UNPROTECTED, message));
         BrokerReport controller = reports.get(controllerId);
         if (controller != null && controller.store().isBackupOverdue()) {
             warn(
@@ -68,9 +68,10 @@ final class ObjectStoreFindings {
     private void addBroker(int id, BrokerReport report) {
         BrokerReport.Store store = report.store();
         if (!store.failure().isEmpty()) {
-            boolean readsFail = !store.readsWork() && report.replicas().values().stream()
-                    .anyMatch(replica -> replica.tiering().remoteSegments() > 0
-                            && replica.tiering().localStartOffset() > replica.logStartOffset());
+            boolean readsFail = !store.readsWork()
+                    && report.replicas().values().stream()
+                            .anyMatch(replica -> replica.tiering().remoteSegments() > 0
+                                    && replica.tiering().localStartOffset() > replica.logStartOffset());
             (readsFail ? problems : warnings)
                     .add(new Problem(
                             Kind.OBJECT_STORE_UNAVAILABLE,

@@ -128,7 +128,9 @@ public enum Metric {
     BACKUP_FAILED(Type.GAUGE, "1 if the last backup or a restore of the cluster has failed."),
     BACKUPS_DAMAGED(
             Type.GAUGE, "Backups of the cluster that have lost objects, so that they cannot be restored in full."),
-    BACKUP_UNPROTECTED(Type.GAUGE, "1 if the newest backup is locked for less than the bucket's default retention, or its locks cannot be read."),
+    BACKUP_UNPROTECTED(
+            Type.GAUGE,
+            "1 if the newest backup is locked for less than the bucket's default retention, or its locks cannot be read."),
     BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),

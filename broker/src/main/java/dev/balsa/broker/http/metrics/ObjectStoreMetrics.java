@@ -43,6 +43,6 @@ public record ObjectStoreMetrics(ObjectStoreMonitor monitor) implements MetricSo
         samples.add(Metric.BACKUP_FAILED, monitor.backups().failure().isPresent() ? 1 : 0);
         samples.add(Metric.BACKUPS_DAMAGED, (double) monitor.backups().damagedBackups());
         samples.add(Metric.BACKUP_UNPROTECTED, monitor.backups().unprotected().isPresent() ? 1 : 0);
- samples.add(Metric.BACKUP_OVERDUE, report.isBackupOverdue() ? 1 : 0);
+        samples.add(Metric.BACKUP_OVERDUE, report.isBackupOverdue() ? 1 : 0);
     }
 }
