@@ -38,6 +38,12 @@ class Backup(_message.Message):
     condition: BackupCondition
     def __init__(self, *, backup_id: str | None = ..., cluster_id: str | None = ..., cut_time_ms: int | None = ..., scheduled: bool | None = ..., topic_count: int | None = ..., partition_count: int | None = ..., size_bytes: int | None = ..., uploaded_bytes: int | None = ..., commit_hold_ms: int | None = ..., condition: BackupCondition | None = ...) -> None: ...
 
+class BackupProtection(_message.Message):
+    until_ms: int
+    unknown: bool
+    incomplete: bool
+    def __init__(self, *, until_ms: int | None = ..., unknown: bool | None = ..., incomplete: bool | None = ...) -> None: ...
+
 class LostRange(_message.Message):
     topic: str
     partition: int
@@ -105,7 +111,8 @@ class DescribeBackupResponse(_message.Message):
     backup: Backup
     topics: _containers.RepeatedCompositeFieldContainer[DescribeBackupResponse.Topic]
     lost: _containers.RepeatedCompositeFieldContainer[LostRange]
-    def __init__(self, *, backup: Backup | None = ..., topics: _t.Iterable[DescribeBackupResponse.Topic] | None = ..., lost: _t.Iterable[LostRange] | None = ...) -> None: ...
+    protection: BackupProtection
+    def __init__(self, *, backup: Backup | None = ..., topics: _t.Iterable[DescribeBackupResponse.Topic] | None = ..., lost: _t.Iterable[LostRange] | None = ..., protection: BackupProtection | None = ...) -> None: ...
 
 class ObjectProblem(_message.Message):
     key: str

@@ -151,7 +151,7 @@ public final class LogView {
      * term. An entry with an unknown term always is, because it is committed.
      */
     public boolean matches(long index, int term) {
-        Check.that(index <= lastIndex, "index after the end of the log", index, lastIndex);
+        Check.that(index <= lastIndex, "index {} is after the end of the log, which is {}", index, lastIndex);
         return terms.matches(index, term);
     }
 
@@ -167,7 +167,7 @@ public final class LogView {
             boolean isStored = first.index() > snapshot.id().index() && first.index() <= storedIndex;
             Check.that(
                     !isStored || first.term() == EntryId.UNKNOWN_TERM || matches(first.index(), first.term()),
-                    "repaired entry conflicts with the term boundaries",
+                    "the repaired entry {} has term {}, which conflicts with the log's term there",
                     first.index(),
                     first.term());
         }

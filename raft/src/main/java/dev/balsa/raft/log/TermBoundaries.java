@@ -140,7 +140,7 @@ public final class TermBoundaries {
      */
     public int termAt(long index) {
         int at = boundaryOf(index);
-        Check.that(at < 0 || terms[at] != EntryId.UNKNOWN_TERM, "the term of a corrupt entry is unknown", index);
+        Check.that(at < 0 || terms[at] != EntryId.UNKNOWN_TERM, "the term of the corrupt entry {} is unknown", index);
         return at < 0 ? base.term() : terms[at];
     }
 
