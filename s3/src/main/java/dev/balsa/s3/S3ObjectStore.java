@@ -37,8 +37,10 @@ import software.amazon.awssdk.services.s3.model.ObjectLockRule;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** The objects below a prefix of a bucket. Needs no conditional writes, multipart uploads or ordered listings, and never
- * removes a version. */
+/**
+ * The objects below a prefix of a bucket. Needs no conditional writes, multipart uploads or ordered listings, and never
+ * removes a version.
+ */
 final class S3ObjectStore implements ObjectStore {
     private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
     private static final int RANGE_NOT_SATISFIABLE = 416;

@@ -19,8 +19,8 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ObjectVersion;
 
 /**
- * Finds the objects of a versioned bucket with ListObjectVersions: the current ones, or those of an earlier time. Unlike
- * ListObjectsV2 on SeaweedFS 4.18, that request is not ended early by delete markers. The methods block.
+ * Finds the objects of a versioned bucket with ListObjectVersions: the current ones, or those of an earlier time.
+ * Unlike ListObjectsV2 on SeaweedFS 4.18, that request is not ended early by delete markers. The methods block.
  *
  * @param asOf null for the current versions
  */

@@ -27,9 +27,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Locks the objects of a new backup for as long as S3 Object Lock has locked its table of contents. The bucket's default
- * retention counts from each upload, so shared objects would otherwise lose their locks first. All times come from the
- * server, because a lock that a wrong clock has set cannot be shortened. Control thread only, and for one use.
+ * Locks the objects of a new backup for as long as S3 Object Lock has locked its table of contents. The bucket's
+ * default retention counts from each upload, so shared objects would otherwise lose their locks first. All times come
+ * from the server, because a lock that a wrong clock has set cannot be shortened. Control thread only, and for one use.
  */
 final class BackupLocks implements StoreWalk.Visitor {
     /** By so much the lock of an object that the backup has uploaded itself may be shorter. */

@@ -11,9 +11,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when the active controller renews its {@linkplain StoreOwnership claim}. A store without versions gets a new
- * claim in every interval. In a versioned one each write stays, so an idle cluster only polls. A copy of it can then make
- * the newest claim. Therefore a controller collects no garbage for three polls after its first claim, and one that is
- * past that time outbids the newcomer. Control thread only.
+ * claim in every interval. In a versioned one each write stays, so an idle cluster only polls. A copy of it can then
+ * make the newest claim. Therefore a controller collects no garbage for three polls after its first claim, and one that
+ * is past that time outbids the newcomer. Control thread only.
  */
 final class ClaimKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(ClaimKeeper.class);

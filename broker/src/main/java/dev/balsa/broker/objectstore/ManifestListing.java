@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The manifests that a store lists. A server can end the listing of a folder early and call it complete, so each cluster
- * keeps an {@linkplain ObjectKeys#endOfManifests end marker}, which a complete listing has. The methods block.
+ * The manifests that a store lists. A server can end the listing of a folder early and call it complete, so each
+ * cluster keeps an {@linkplain ObjectKeys#endOfManifests end marker}, which a complete listing has. The methods block.
  *
  * @param keys of the manifests that have at least one copy, sorted
  * @param omission why manifests may be missing here, with the remedy

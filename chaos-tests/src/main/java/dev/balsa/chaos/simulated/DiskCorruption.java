@@ -107,7 +107,9 @@ final class DiskCorruption {
         }
     }
 
-    /** Corrupts the first entry of a term in each segment that has one, and empties the files that have the terms too. */
+    /**
+     * Corrupts the first entry of a term in each segment that has one, and empties the files that have the terms too.
+     */
     private void loseTerms(SimulatedMachine machine, Randomness random) {
         supervisor.stop(machine.id(), SimulatedMachine::kill);
         Map<Path, TermStarts> logs = new HashMap<>();
