@@ -97,7 +97,7 @@ final class InstallSnapshotHandler {
                 "the leader's snapshot at index {} has term {}, expected the committed term {}",
                 id.index(),
                 id.term(),
-                log.termAt(id.index()));
+                log.termOrUnknown(id.index()));
         return isSame;
     }
 }

@@ -230,7 +230,7 @@ final class Replicator {
                     "entry read from storage has an unexpected term at index {}: found term {}, expected term {}",
                     index,
                     entry.term(),
-                    state.log.termAt(index));
+                    state.log.termOrUnknown(index));
             index++;
         }
     }

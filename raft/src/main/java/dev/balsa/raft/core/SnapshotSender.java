@@ -64,7 +64,7 @@ final class SnapshotSender {
                 "snapshot at index {} has term {}, expected the log's term {}",
                 id.index(),
                 id.term(),
-                state.log.termAt(id.index()));
+                state.log.termOrUnknown(id.index()));
         Check.that(
                 chunk.position() == transfer.position(),
                 "snapshot chunk has position {}, expected {}",

@@ -141,6 +141,11 @@ public final class LogView {
         return terms.termAt(index);
     }
 
+    /** For messages: like {@link #termAt}, but returns {@link EntryId#UNKNOWN_TERM} instead of failing. */
+    public int termOrUnknown(long index) {
+        return terms.termOrUnknown(index);
+    }
+
     /** False for an entry that was corrupt at startup, unless its neighbors imply its term. It is committed. */
     public boolean isTermKnown(long index) {
         return terms.isKnown(index);

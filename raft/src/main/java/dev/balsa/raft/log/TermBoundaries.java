@@ -107,7 +107,7 @@ public final class TermBoundaries {
                 "the new base {} has term {}, expected the log's term {}",
                 newBase.index(),
                 newBase.term(),
-                termAt(newBase.index()));
+                termOrUnknown(newBase.index()));
         int at = boundaryOf(newBase.index());
         long runEnd = at + 1 < size ? firstIndexes[at + 1] - 1 : lastIndex;
         // A term that spans the new base now starts directly after it.
@@ -139,20 +139,29 @@ public final class TermBoundaries {
      * @throws dev.balsa.raft.InvariantViolation if the term is unknown
      */
     public int termAt(long index) {
+        int term = termOrUnknown(index);
+        Check.that(isKnown(index, term), "the term of the corrupt entry {} is unknown", index);
+        return term;
+    }
+
+    /** Like {@link #termAt}, but returns {@link EntryId#UNKNOWN_TERM} instead of failing. */
+    public int termOrUnknown(long index) {
         int at = boundaryOf(index);
-        Check.that(at < 0 || terms[at] != EntryId.UNKNOWN_TERM, "the term of the corrupt entry {} is unknown", index);
         return at < 0 ? base.term() : terms[at];
     }
 
     public boolean isKnown(long index) {
-        int at = boundaryOf(index);
-        return at < 0 || terms[at] != EntryId.UNKNOWN_TERM;
+        return isKnown(index, termOrUnknown(index));
+    }
+
+    private boolean isKnown(long index, int term) {
+        return index <= base.index() || term != EntryId.UNKNOWN_TERM;
     }
 
     /** Whether the entry has this term, or an unknown one. */
     public boolean matches(long index, int term) {
-        int at = boundaryOf(index);
-        return at < 0 ? term == base.term() : terms[at] == term || terms[at] == EntryId.UNKNOWN_TERM;
+        int known = termOrUnknown(index);
+        return known == term || !isKnown(index, known);
     }
 
     /** First index of the run of entries that have the same term as the one at {@code index}. */
