@@ -66,15 +66,15 @@ class PlanTextTest {
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",
             "48 at 30ms for 10ms store-damage(10) one(1)",
-            "98 at 30ms for 10ms store-short-listings(50) one(1)",
-            "99 at 30ms for 10ms store-denied-deletes(100) one(1)",
             "49 at 30ms for 10ms wipe-while-lagging one(1)",
             "70 at 30ms for 10ms store-hang(10) one(1)",
             "71 at 30ms for 10ms object-corruption(10) all",
             "72 at 30ms for 10ms object-loss(10) all",
             "73 at 30ms for 10ms object-hiding(10) all",
             "74 at 30ms for 10ms store-fork all",
-            "75 at 30ms for 10ms halt(persistent) one(1)");
+            "75 at 30ms for 10ms halt(persistent) one(1)",
+            "76 at 30ms for 10ms store-short-listings(50) one(1)",
+            "77 at 30ms for 10ms store-denied-deletes(100) one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

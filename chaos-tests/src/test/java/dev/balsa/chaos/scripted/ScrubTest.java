@@ -115,7 +115,9 @@ class ScrubTest {
         store.lose(lost);
         topic.replica(1).replaceRemoteSegment(2);
 
-        cluster.eventually(() -> assertEquals(4, topic.objects(".log").size()));
+        String withoutUploadId = lost.substring(0, lost.lastIndexOf('-'));
+        cluster.eventually(
+                () -> assertTrue(topic.objects(".log").stream().anyMatch(key -> key.startsWith(withoutUploadId))));
         topic.alter(NOTHING_LOCAL);
         topic.awaitLocalStart(3);
         topic.awaitRecords(0, 4);
@@ -282,7 +284,11 @@ class ScrubTest {
         backups.awaitHealth("SCRUB_FAILED", backup.getBackupId());
         assertEquals(data, store.keys(new ObjectKeys(backup.getClusterId()).backupData()));
         store.heal();
-        cluster.eventually(() -> assertEquals(2, store.keys("backup").size()));
+        cluster.eventually(() -> assertEquals(
+                2,
+                store.keys("backup").stream()
+                        .filter(key -> key.endsWith(".manifest"))
+                        .count()));
     }
 
     @Test

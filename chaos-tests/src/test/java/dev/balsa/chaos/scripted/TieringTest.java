@@ -90,7 +90,8 @@ class TieringTest {
         cluster.assertReached(RareBranch.UPLOAD_VERIFICATION_FAILED);
         assertArrayEquals(
                 cluster.broker(1).disk().content(topic.files(1).getFirst()),
-                store.get(topic.objects(".log").getFirst()));
+                // The retry has a later upload id if the garbage collector has asked for the floor in between.
+                store.get(topic.objects(".log").getLast()));
     }
 
     @Test
