@@ -101,7 +101,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                 listing.omission()
                         .map(omission -> url + " does not list backup " + backupId + ", but " + omission)
                         .orElse(url + " has no complete backup " + backupId + "; see `balsa backup list`"
-                                + (url.startsWith("s3:")
+                                + (url.startsWith("s3:") && !url.contains("?as-of=")
                                         ? ", and in a versioned bucket also its option --as-of"
                                         : "")));
     }

@@ -35,6 +35,7 @@ final class BackupPruner {
     private final BackupDependencies broker;
     private Future<?> work = CompletableFuture.completedFuture(null);
     private long plannedVersion = -1;
+    private List<BackupManifest> permitted = List.of();
 
     BackupPruner(BackupDependencies broker) {
         this.broker = broker;
@@ -48,10 +49,7 @@ final class BackupPruner {
         plannedVersion = image.version();
         plan(image)
                 .ifPresent(plan -> work = broker.thread()
-                        .adopt(new BackupRemoval(broker)
-                                .requirePermitted(
-                                        plan.expired.getFirst().getBackup().getBackupId())
-                                .thenCompose(_ -> prune(plan, image.backups())))
+                        .adopt(requirePermitted(plan).thenCompose(_ -> prune(plan, image.backups())))
                         .exceptionallyCompose(thrown -> {
                             LOG.debug(
                                     "Cannot delete expired backups yet: {}",
@@ -61,6 +59,16 @@ final class BackupPruner {
                                     broker.objects().stats().refusedDeletion().isPresent();
                             return broker.thread().delay(isRefused ? REFUSED_RETRY_MS : RETRY_MS);
                         }));
+    }
+
+    /** Tests the right once for a plan, since each test can add a delete marker to a versioned bucket. */
+    private CompletableFuture<Void> requirePermitted(Plan plan) {
+        return plan.expired.equals(permitted)
+                        && broker.objects().stats().refusedDeletion().isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : new BackupRemoval(broker)
+                        .requirePermitted(plan.expired.getFirst().getBackup().getBackupId())
+                        .thenRun(() -> permitted = plan.expired);
     }
 
     /** Keeps everything while no backup is intact, since each may have what the others have lost. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,12 +38,15 @@ public final class BackupScheduler {
     private final BackupDependencies broker;
     private final BackupCatalog catalog;
     private final BackupPruner pruner;
+    private final BooleanSupplier mayDelete;
     private Future<?> work = CompletableFuture.completedFuture(null);
     private @Nullable Basis reviewed;
     private long reviewedNanos;
     private boolean hasReviewFailed;
 
-    public BackupScheduler(BackupDependencies broker) {
+    /** @param mayDelete as {@link GarbageCollector#mayDelete} */
+    public BackupScheduler(BackupDependencies broker, BooleanSupplier mayDelete) {
+        this.mayDelete = mayDelete;
         this.broker = broker;
         this.catalog = new BackupCatalog(broker);
         this.pruner = new BackupPruner(broker);
@@ -53,7 +57,9 @@ public final class BackupScheduler {
         if (broker.controller().leadingTerm() == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
             return;
         }
-        pruner.tick(image);
+        if (mayDelete.getAsBoolean()) {
+            pruner.tick(image);
+        }
         if (!work.isDone() || image.backups().running().isPresent() || image.isStoreFrozen()) {
             return;
         }

@@ -118,6 +118,8 @@ final class ClaimKeeper {
                     if (hasOverruled) {
                         LOG.warn("Outbid the claim that a copy of this cluster has made to the object store; give that"
                                 + " copy a store of its own");
+                        // Starts a check, which writes any manifest again that an operator has deleted on the copy.
+                        broker.objects().suspect(broker.objects().keys().endOfManifests());
                     }
                     // Waiting again keeps two clusters from outbidding each other forever.
                     if (hasOverruled || standing == Standing.NEW) {

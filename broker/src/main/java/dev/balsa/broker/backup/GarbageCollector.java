@@ -88,6 +88,11 @@ public final class GarbageCollector {
         return failure;
     }
 
+    /** False while another copy of the cluster may still outbid this one. */
+    public boolean mayDelete() {
+        return claims.mayCollect();
+    }
+
     /** Starts a pass if one is due. */
     public void tick() {
         if (broker.objects().url().isEmpty() || claims.isUpdating()) {

@@ -104,9 +104,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
         isWatching.set(false);
         for (StorePool pool : pools.values()) {
             if (pool.hasOverdueCall()) {
-                ObjectStoreException cause = ObjectStoreException.timedOut(url, timeout);
-                counters.failed(StoreCounters.Access.READ, "", cause);
-                pool.abandonOverdue(cause);
+                pool.abandonOverdue(ObjectStoreException.timedOut(url, timeout));
             }
             if (!pool.isIdle()) {
                 watch();

@@ -88,6 +88,9 @@ final class StorePool {
 
     /** Also fails the queued tasks, which would otherwise time out one after another, or never start. */
     void abandonOverdue(ObjectStoreException cause) {
+        synchronized (this) {
+            running.stream().map(Job::store).filter(TimedStore::isOverdue).forEach(store -> store.countTimeout(cause));
+        }
         abandon(job -> queued.contains(job) || job.store().isOverdue(), cause);
     }
 

@@ -7,6 +7,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
@@ -28,6 +29,7 @@ final class TimedStore implements ObjectStore {
     private static final class Watch {
         volatile boolean isCalling;
         volatile long deadlineNanos;
+        volatile @Nullable StoreCounters calledStore;
         volatile @Nullable ObjectStoreException abandoned;
     }
 
@@ -64,6 +66,11 @@ final class TimedStore implements ObjectStore {
 
     boolean isAbandoned() {
         return watch.abandoned != null;
+    }
+
+    /** Counts the overdue call against the store that it went to. A store that hangs may hang for reads too. */
+    void countTimeout(ObjectStoreException cause) {
+        Objects.requireNonNullElse(watch.calledStore, counters).failed(Access.READ, "", cause);
     }
 
     /** Fails the current call when it returns, and all later ones. */
@@ -144,6 +151,7 @@ final class TimedStore implements ObjectStore {
     private <T> T call(Access access, String key, long bytes, Call<T> call) throws IOException {
         extendDeadline(bytes);
         counters.requests.increment();
+        watch.calledStore = counters;
         // An upload may read its content from the other store.
         boolean wasCalling = watch.isCalling;
         watch.isCalling = true;

@@ -115,7 +115,7 @@ record BackupLayer(
                         new RestorePeerService(context.identity(), agent)),
                 participant,
                 jobs,
-                new BackupScheduler(dependencies),
+                new BackupScheduler(dependencies, collector::mayDelete),
                 collector,
                 scrubber);
     }

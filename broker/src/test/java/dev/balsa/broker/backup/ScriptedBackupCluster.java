@@ -88,7 +88,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
                 () -> ClusterTime.of(clockOffsetMs + TimeUnit.NANOSECONDS.toMillis(nanos)),
                 () -> new UUID(0, ++nextId));
         jobs = new JobSupervisor(broker, job -> () -> job.fail("unexpected restore"));
-        scheduler = new BackupScheduler(broker);
+        scheduler = new BackupScheduler(broker, () -> true);
         apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST));
     }
 

@@ -171,6 +171,18 @@ class HaltedReplicaTest {
     }
 
     @Test
+    void replicaThatMayNotBeRebuiltIsReopenedUntilTheCauseHasPassed() {
+        int halted = createTopic(2);
+
+        cluster.broker(halted).halt("t-0", 5);
+
+        awaitWarning(halted, "it is not rebuilt");
+        cluster.advance(Duration.ofMinutes(2));
+        awaitWarning(halted, "halted 5 times");
+        assertCompleteAt(halted);
+    }
+
+    @Test
     void replicasThatAllHaltAreNeverDiscarded() {
         createTopic(3);
         assertNothingIsDiscarded(List.of(1, 2, 3));

@@ -519,7 +519,9 @@ public final class RaftCore {
 
     /** Whether this replica knows that exactly this entry is committed. */
     public boolean isCommitted(long index, int term) {
-        return index <= state.commitIndex() && index >= state.log.base().index() && state.log.termAt(index) == term;
+        return index <= state.commitIndex()
+                && index >= state.log.base().index()
+                && state.log.termOrUnknown(index) == term;
     }
 
     /** The last entry that this replica knows to be committed, or the log's base. */

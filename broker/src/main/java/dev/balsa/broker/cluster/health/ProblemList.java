@@ -156,7 +156,10 @@ final class ProblemList {
                         + " and the disks of brokers " + brokers(leaderless, State.NO_LEADER, State.MISSING);
             case MAJORITY_IMPAIRED ->
                 "a majority of the replicas exists; restart or reconnect brokers "
-                        + brokers(leaderless, State.HALTED, State.UNREACHABLE) + ", unless they are only overloaded";
+                        + brokers(leaderless, State.HALTED, State.UNREACHABLE) + ", unless they are only overloaded"
+                        + (brokers(leaderless, State.HALTED, State.HALTED).isEmpty()
+                                ? ""
+                                : "; the warning REPLICA_HALTED says why replicas have halted");
             case MAJORITY_GONE ->
                 "a majority of the replicas is down or lost; start their brokers, or run `balsa cluster recover` if"
                         + " their data is lost";

@@ -14,6 +14,9 @@ final class HaltHistory {
     private static final List<Duration> REOPEN_DELAYS =
             List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), Duration.ofSeconds(9));
 
+    /** The wait before a replica that may not be rebuilt is reopened once more. */
+    private static final Duration REFUSED_DELAY = Duration.ofMinutes(1);
+
     private static final int MAX_CAUSE_CHARS = 500;
 
     enum Remedy {
@@ -42,6 +45,13 @@ final class HaltHistory {
 
     void onReopened() {
         reopens++;
+    }
+
+    /** The partition may have no other way back to a majority, and the cause may have passed. */
+    void onRebuildRefused(long nowNanos) {
+        if (nowNanos - lastHaltNanos >= REFUSED_DELAY.toNanos()) {
+            reopens = Math.min(reopens, REOPEN_DELAYS.size() - 1);
+        }
     }
 
     void onRebuilt() {

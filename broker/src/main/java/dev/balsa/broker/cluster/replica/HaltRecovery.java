@@ -332,13 +332,12 @@ public final class HaltRecovery {
     }
 
     private void refuse(Replica replica, String reason) {
-        String withoutMajority = replica.log == null
-                ? "stop this broker and declare it lost with `balsa cluster recover`"
-                : "keep its files, correct the cause and restart this broker";
-        report(
-                replica,
-                "it is not rebuilt while " + reason + "; unless a majority of other replicas can return, "
-                        + withoutMajority);
+        String remedy = replica.log == null
+                ? "unless a majority of other replicas can return, stop this broker and declare it lost with"
+                        + " `balsa cluster recover`"
+                : "it is reopened every minute instead, so keep its files and correct the cause";
+        replica.history.onRebuildRefused(dependencies.clock().nanos());
+        report(replica, "it is not rebuilt while " + reason + "; " + remedy);
         retryAfter(replica, RETRY);
     }
 
