@@ -174,11 +174,11 @@ class HaltedReplicaTest {
     void replicaThatMayNotBeRebuiltIsReopenedUntilTheCauseHasPassed() {
         int halted = createTopic(2);
 
-        cluster.broker(halted).halt("t-0", 5);
+        cluster.broker(halted).halt("t-0", 4);
 
         awaitWarning(halted, "it is not rebuilt");
         cluster.advance(Duration.ofMinutes(2));
-        awaitWarning(halted, "halted 5 times");
+        awaitWarning(halted, "halted 4 times");
         assertCompleteAt(halted);
     }
 
