@@ -89,6 +89,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     /** @param assignment null if the partition has been deleted */
     private record PendingTask(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
 
+    /** Whether the state of a replica that was moved away may still be on disk. Worker thread only. */
+    private boolean mayHaveStaleState;
+
     public ReplicaLifecycle(LifecycleDependencies dependencies) {
         this.dependencies = dependencies;
         this.partitions = new PartitionFactory(
@@ -259,6 +262,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         if (assignments.isEmpty()) {
             return;
         }
+        if (mayHaveStaleState) {
+            // After a crash, a moved replica's state would otherwise be ahead of the log that it gets on its return.
+            dependencies.state().flush();
+            mayHaveStaleState = false;
+        }
         List<GroupDescriptor> descriptors = assignments.stream()
                 .map(one -> descriptor(one, one.partition().configurationFor(dependencies.self())))
                 .toList();
@@ -387,6 +395,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
             halts.onDeleted(group);
             forget(group);
+            mayHaveStaleState |= image.partition(group) != null;
             dependencies.images().taskDone(group, ReplicaTask.DELETE);
             removing.remove(group);
             LOG.info("Removed the replica of {}", group);
