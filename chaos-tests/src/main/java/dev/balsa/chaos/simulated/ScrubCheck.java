@@ -6,6 +6,7 @@ import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.ObjectDamage;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
@@ -178,8 +179,7 @@ final class ScrubCheck {
 
     private void checkFindings(BackupState state) {
         Predicate<String> isReported = key -> state.scrub().hasOverflow()
-                || state.scrub().getDamageList().stream()
-                        .anyMatch(damage -> damage.getKey().equals(key));
+                || state.scrub().getDamageList().stream().anyMatch(damage -> covers(damage, key));
         covered.stream().filter(bucket::isDamaged).filter(isReported.negate()).forEach(overlooked::add);
         for (BackupManifest manifest : state.backups()) {
             if (covered.contains(id(manifest)) && !state.isDamaged(manifest)) {
@@ -194,6 +194,16 @@ final class ScrubCheck {
                 }
             }
         }
+    }
+
+    /** With many findings, the scrub joins the missing segments of adjacent offsets under the first one's key. */
+    private static boolean covers(ObjectDamage damage, String key) {
+        return damage.getKey().equals(key)
+                || ObjectKeys.SegmentKey.parse(key)
+                        .filter(segment -> ObjectKeys.partitionOf(key).equals(ObjectKeys.partitionOf(damage.getKey()))
+                                && damage.getStartOffset() <= segment.baseOffset()
+                                && segment.nextOffset() <= damage.getEndOffset())
+                        .isPresent();
     }
 
     // ---- repairs and health ----
