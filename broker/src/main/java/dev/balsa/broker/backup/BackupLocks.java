@@ -52,7 +52,7 @@ final class BackupLocks implements StoreWalk.Visitor {
     private final AtomicReference<Optional<String>> refusal = new AtomicReference<>(Optional.empty());
 
     /**
-     * @param isIntact false for the keys of damaged objects, which have nothing left to protect
+     * @param isIntact false for the keys of missing or corrupt objects, which have nothing left to protect
      * @param isWanted ends the work once it is false
      */
     BackupLocks(

@@ -92,7 +92,7 @@ final class StoreCheck implements StoreWalk.Visitor {
         return findings.values().stream().map(ObjectDamage.Builder::build).toList();
     }
 
-    /** Whether the object has stayed damaged, as far as the findings have room. */
+    /** Whether the object is missing or corrupt after the repairs. False for findings beyond the limit. */
     boolean isDamaged(String key) {
         // The index of a lost segment is no finding of its own.
         return Stream.of(Optional.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey))

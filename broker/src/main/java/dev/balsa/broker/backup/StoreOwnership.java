@@ -135,7 +135,7 @@ record StoreOwnership(BackupDependencies broker) {
                 }));
     }
 
-    /** A claim that stays damaged counts as lost, since nothing but a new claim would replace it. Blocks. */
+    /** Returns empty for a claim that is missing, or corrupt in three reads; the next claim overwrites it. Blocks. */
     private Optional<Stored> read(ObjectStore store, int slot) throws IOException {
         String key = broker.objects().keys().claim(slot);
         for (int attempt = 0; attempt < 3; attempt++) {

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Collects {@link ObjectStoreStats}. A failure counts only against the kind of access that has failed. Thread-safe. */
 final class StoreCounters {
-    /** What a request says about the store. */
+    /** The kind of a request, which decides what its failure is reported as. */
     enum Access {
         READ,
         DELETE,

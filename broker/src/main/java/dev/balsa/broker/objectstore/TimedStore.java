@@ -7,10 +7,10 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ final class TimedStore implements ObjectStore {
     private static final class Watch {
         volatile boolean isCalling;
         volatile long deadlineNanos;
-        volatile @Nullable StoreCounters calledStore;
+        volatile Consumer<ObjectStoreException> onTimeout = _ -> {};
         volatile @Nullable ObjectStoreException abandoned;
     }
 
@@ -68,9 +68,9 @@ final class TimedStore implements ObjectStore {
         return watch.abandoned != null;
     }
 
-    /** Counts the overdue call against the store that it went to. A store that hangs may hang for reads too. */
+    /** Counts the overdue call against the store that it went to, and against its kind of access only. */
     void countTimeout(ObjectStoreException cause) {
-        Objects.requireNonNullElse(watch.calledStore, counters).failed(Access.READ, "", cause);
+        watch.onTimeout.accept(cause);
     }
 
     /** Fails the current call when it returns, and all later ones. */
@@ -151,7 +151,7 @@ final class TimedStore implements ObjectStore {
     private <T> T call(Access access, String key, long bytes, Call<T> call) throws IOException {
         extendDeadline(bytes);
         counters.requests.increment();
-        watch.calledStore = counters;
+        watch.onTimeout = cause -> counters.failed(access, key, cause);
         // An upload may read its content from the other store.
         boolean wasCalling = watch.isCalling;
         watch.isCalling = true;

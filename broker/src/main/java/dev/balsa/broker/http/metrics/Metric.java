@@ -50,7 +50,7 @@ public enum Metric {
     PARTITIONS_REASSIGNING(Type.GAUGE, "Partitions in the cluster that are being moved. Aggregate with max."),
     REPLICAS(Type.GAUGE, "Partition replicas on this broker that are leader, follower, candidate or halted.", "role"),
     REPLICA_HALTS(Type.COUNTER, "Halts of replicas on this node, including those from which they have recovered."),
-    REPLICA_REBUILDS(Type.COUNTER, "Halted or lost replicas that this broker has begun to copy anew from their peers."),
+    REPLICA_REBUILDS(Type.COUNTER, "Halted or lost replicas that this broker has begun to rebuild from their peers."),
     RAFT_ELECTIONS(Type.COUNTER, "Elections that replicas on this node won or lost as candidates.", "result"),
     PEER_CONNECTIONS_LOST(Type.COUNTER, "Raft connections to other nodes that broke."),
     PEER_MESSAGES_DROPPED(Type.COUNTER, "Raft messages that could not be sent. Raft repeats them.", "reason"),
