@@ -91,6 +91,24 @@ class ObjectStorageTest {
         assertEquals("", storage.stats().failure());
     }
 
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void timeoutIsReportedAsFailingReadsOnlyIfAReadTimedOut(boolean isRead) throws Exception {
+        PooledObjectStorage storage = pooled(store);
+        CountDownLatch hung = new CountDownLatch(1);
+        Runnable release = store.block(_ -> {
+            hung.countDown();
+            return true;
+        });
+        CompletableFuture<?> task = isRead ? storage.submit(Pool.READ, objects -> objects.head("a")) : upload(storage);
+        hung.await();
+        advance(31);
+        assertFails(Kind.UNAVAILABLE, "did not respond", task);
+        assertNotEquals("", storage.stats().failure());
+        assertEquals(isRead, storage.stats().readsFail());
+        release.run();
+    }
+
     @Test
     void slowUploadSucceedsWhileItAdvances() throws Exception {
         CompletableFuture<Boolean> watched = new CompletableFuture<>();
