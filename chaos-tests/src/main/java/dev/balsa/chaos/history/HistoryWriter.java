@@ -90,7 +90,7 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
     public boolean hasEnoughSuccesses() {
         lock.lock();
         try {
-            return workloads.voidReasons(false).isEmpty();
+            return workloads.hasEnoughSuccesses();
         } finally {
             lock.unlock();
         }
@@ -125,11 +125,7 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
             }
             queue.add(new Stamped(nanoTime.getAsLong() - startNs, event));
             queuedWeight += weight;
-            if (event instanceof HistoryEvent.Joined(int process, String load)) {
-                workloads.joined(process, load);
-            } else if (event instanceof HistoryEvent.Succeeded) {
-                workloads.succeeded(event.process(), false);
-            }
+            workloads.observe(event);
             notEmpty.signal();
         } finally {
             lock.unlock();

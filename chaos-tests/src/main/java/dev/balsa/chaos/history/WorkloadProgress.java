@@ -34,6 +34,20 @@ public final class WorkloadProgress {
         }
     }
 
+    /** Counts an event of a run in progress, for {@link #hasEnoughSuccesses}. */
+    public void observe(HistoryEvent event) {
+        if (event instanceof HistoryEvent.Joined(int process, String load)) {
+            joined(process, load);
+        } else if (event instanceof HistoryEvent.Succeeded) {
+            succeeded(event.process(), /* isAfterFault= */ false);
+        }
+    }
+
+    /** Whether every workload has as many successful operations as the checker requires. */
+    public boolean hasEnoughSuccesses() {
+        return voidReasons(/* hasFaults= */ false).isEmpty();
+    }
+
     /** Returns the reasons why the run is inconclusive. */
     public List<String> voidReasons(boolean hasFaults) {
         List<String> reasons = new ArrayList<>();

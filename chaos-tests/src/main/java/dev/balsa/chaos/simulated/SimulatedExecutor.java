@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,8 +29,12 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
     @Override
     public void execute(Runnable task) {
         requireOpen();
+        enqueue(delayUs.getAsLong(), task);
+    }
+
+    private void enqueue(long waitUs, Runnable task) {
         queued++;
-        worker.in(delayUs.getAsLong(), () -> {
+        worker.in(waitUs, () -> {
             queued--;
             task.run();
         });
@@ -48,20 +53,19 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        requireOpen();
-        Task<@Nullable Void> scheduled = new Task<>(() -> {
-            task.run();
-            return null;
-        });
-        worker.in(unit.toMicros(delay), scheduled::fire);
-        return scheduled;
+        return schedule(Executors.callable(task), delay, unit);
     }
 
     @Override
     public <V> ScheduledFuture<V> schedule(Callable<V> task, long delay, TimeUnit unit) {
         requireOpen();
         Task<V> scheduled = new Task<>(task);
-        worker.in(unit.toMicros(delay), scheduled::fire);
+        if (delay > 0) {
+            worker.in(unit.toMicros(delay), scheduled::fire);
+        } else {
+            // The shutdown of a real timer drops only the tasks that are not due yet.
+            enqueue(0, scheduled);
+        }
         return scheduled;
     }
 

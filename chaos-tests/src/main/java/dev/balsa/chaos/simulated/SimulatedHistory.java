@@ -8,6 +8,7 @@ import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.simulation.engine.Trace;
+import dev.balsa.chaos.history.WorkloadProgress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,7 @@ final class SimulatedHistory implements History, HistoryRecorder {
     private final SimulatedWorld world;
     private final HistoryHeader header;
     private final List<HistoryLine> lines = new ArrayList<>();
+    private final WorkloadProgress workloads = new WorkloadProgress();
     private long nextOperation = 1;
     private long acknowledged;
 
@@ -43,8 +45,14 @@ final class SimulatedHistory implements History, HistoryRecorder {
         return acknowledged;
     }
 
+    /** Whether every workload has as many successful operations as the checker requires. */
+    boolean hasEnoughSuccesses() {
+        return workloads.hasEnoughSuccesses();
+    }
+
     @Override
     public void event(HistoryEvent event) {
+        workloads.observe(event);
         long timeNs = TimeUnit.MICROSECONDS.toNanos(world.queue().nowUs());
         lines.add(new HistoryLine(lines.size() + 2, timeNs, event));
         world.trace().record(Trace.NO_NODE, event.getClass().getSimpleName(), lines.size(), event);

@@ -45,6 +45,7 @@ public final class SimulatedRun {
     private static final long QUIET_MS = 1_000;
     private static final long FAULTS_MS = 15_000;
     private static final long HEALED_MS = 4_000;
+    private static final long MAX_HEALED_MS = 12_000;
 
     /** The call timeout plus time for the response to arrive. */
     private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;
@@ -245,6 +246,10 @@ public final class SimulatedRun {
         workloads.forEach(Workload::settle);
         awaitHealthy();
         waiter.advance(HEALED_MS);
+        // Faults may have left no majority for the whole plan, and some workloads act only every few seconds.
+        for (long ms = HEALED_MS; ms < MAX_HEALED_MS && !history.hasEnoughSuccesses(); ms += HEALED_MS) {
+            waiter.advance(HEALED_MS);
+        }
         workloads.forEach(Workload::stop);
         adminProcess.stop();
         watcherProcess.stop();

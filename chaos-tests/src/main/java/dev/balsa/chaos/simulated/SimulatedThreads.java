@@ -5,12 +5,15 @@ import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MonitorInfo;
 import java.lang.management.ThreadInfo;
+import java.lang.reflect.Modifier;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,15 +172,34 @@ final class SimulatedThreads {
      * On a real machine, such a lock would block the code that runs during the pause. Here that code would reenter it.
      */
     private static boolean holdsSharedLock(Task task) {
+        return lockingClasses().anyMatch(name -> task.isIndependent() || !WORKER_LOCKS.contains(name));
+    }
+
+    /**
+     * Returns the classes whose code has taken the monitors that this thread holds. The JVM omits a monitor from its
+     * list if the JIT compiler has eliminated the lock. Synchronized methods are therefore found on the stack too, or
+     * the execution of a seed would depend on what has been compiled.
+     */
+    private static Stream<String> lockingClasses() {
         long[] self = {Thread.currentThread().threadId()};
         ThreadInfo thread = ManagementFactory.getThreadMXBean()
                 .getThreadInfo(self, /* lockedMonitors= */ true, /* lockedSynchronizers= */ false)[0];
-        for (MonitorInfo lock : thread.getLockedMonitors()) {
-            if (task.isIndependent()
-                    || !WORKER_LOCKS.contains(lock.getLockedStackFrame().getClassName())) {
-                return true;
-            }
-        }
-        return false;
+        List<String> methods = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.filter(SimulatedThreads::isSynchronized)
+                        .map(StackWalker.StackFrame::getClassName)
+                        .toList());
+        return Stream.concat(
+                Stream.of(thread.getLockedMonitors())
+                        .map(lock -> lock.getLockedStackFrame().getClassName()),
+                methods.stream());
+    }
+
+    private static boolean isSynchronized(StackWalker.StackFrame frame) {
+        return Stream.of(frame.getDeclaringClass().getDeclaredMethods())
+                .anyMatch(method -> Modifier.isSynchronized(method.getModifiers())
+                        && method.getName().equals(frame.getMethodName())
+                        && Arrays.equals(
+                                method.getParameterTypes(),
+                                frame.getMethodType().parameterArray()));
     }
 }
