@@ -13,6 +13,7 @@ import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.TopicPartition;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -26,6 +27,7 @@ final class RecordWorkload implements Workload {
     private final SimulatedCluster cluster;
     private final Topics topics;
     private final Clients clients;
+    private BooleanSupplier suspendsMoves = () -> false;
 
     RecordWorkload(SimulatedCluster cluster, Topics topics) {
         this.cluster = cluster;
@@ -35,6 +37,11 @@ final class RecordWorkload implements Workload {
             cluster.machines()
                     .forEach(machine -> machine.addOptions(Map.of("broker.rack", SessionReader.rackOf(machine.id()))));
         }
+    }
+
+    /** A cluster is not healthy while a new replica catches up, so continuous moves can keep it from ever being so. */
+    void suspendMovesWhile(BooleanSupplier condition) {
+        suspendsMoves = condition;
     }
 
     /** Returns the topics whose records the history lists. */
@@ -64,7 +71,16 @@ final class RecordWorkload implements Workload {
             maxPauseMs = Math.max(use.minPauseMs(), maxPauseMs / HIGH_RATE_FACTOR);
         }
         for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
-            start(use.name(), factory, use.minPauseMs(), maxPauseMs);
+            start(
+                    use.name(),
+                    process -> {
+                        if (use.features().contains(Feature.MOVES)) {
+                            process.skipTurnsWhile(() -> suspendsMoves.getAsBoolean());
+                        }
+                        return factory.apply(process);
+                    },
+                    use.minPauseMs(),
+                    maxPauseMs);
         }
     }
 

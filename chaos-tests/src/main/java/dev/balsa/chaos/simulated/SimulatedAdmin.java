@@ -50,6 +50,11 @@ final class SimulatedAdmin extends RawClient {
         waiters.add(new Waiter(clearsQuarantine, deadlineMs(), then));
     }
 
+    /** Whether a wait for health has used up half of its time. */
+    boolean hasWaitedLong() {
+        return waiters.stream().anyMatch(waiter -> waiter.deadlineMs() - process.nowMs() < WAIT_TIMEOUT_MS / 2);
+    }
+
     /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */
     void recover(Runnable then) {
         recover(List.of(), deadlineMs(), then);

@@ -10,6 +10,7 @@ import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /** Hosts a {@link RawClient} on a simulated machine of its own. */
@@ -23,6 +24,7 @@ final class SimulatedClientProcess implements ClientProcess {
     private final Randomness random;
     private final List<SimulatedChannel> channels = new ArrayList<>();
     private Runnable scheduleTurn = () -> {};
+    private BooleanSupplier skipsTurn = () -> false;
     private boolean isStopping;
 
     SimulatedClientProcess(SimulatedClientContext context, int number) {
@@ -38,11 +40,20 @@ final class SimulatedClientProcess implements ClientProcess {
     /** Runs the client's turns, each after a pause, until {@link #stop} or {@link #crash}. */
     void start(RawClient client, LongSupplier pauseMs) {
         scheduleTurn = () -> schedule(pauseMs.getAsLong(), () -> {
-            if (!isStopping) {
+            if (isStopping) {
+                return;
+            }
+            if (skipsTurn.getAsBoolean()) {
+                scheduleTurn.run();
+            } else {
                 client.act();
             }
         });
         scheduleTurn.run();
+    }
+
+    void skipTurnsWhile(BooleanSupplier condition) {
+        skipsTurn = condition;
     }
 
     /** Starts no more turns. */

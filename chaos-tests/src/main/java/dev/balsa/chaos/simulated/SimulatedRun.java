@@ -107,6 +107,7 @@ public final class SimulatedRun {
         watcherProcess = context.newProcess();
         watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(features));
         Workloads drawn = Workloads.of(cluster, backups);
+        drawn.records().suspendMovesWhile(admin::hasWaitedLong);
         injector = new SimulatedInjector(cluster, watcher, drawn, admin);
         ServiceOracle services = new ServiceOracle(cluster, injector);
         admin.onHealthy(services::onHealthy);
