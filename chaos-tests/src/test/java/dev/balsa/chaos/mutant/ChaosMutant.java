@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
  *     processes or a test
  * @param load the simulator's features
- * @param violates the invariants and anomalies with which random fault plans detect it; empty if they are not run
+ * @param violates the invariants and anomalies with which the simulator detects it, in place of {@code finds}
  * @param seeds seeds that are known to detect it
  */
 record ChaosMutant(

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
  * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
  * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file of the
  * edits after it. {@code -} lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault
- * in the plan that {@link SimulatedMutantsTest} runs, and {@code load:} lists the features of its seeds. With {@code
- * violates:} each seed draws its own faults instead. Seeds run, beginning with {@code seeds:}, until one violates one
- * of these invariants or shows such an anomaly.
+ * in the plan that {@link SimulatedMutantsTest} runs, and {@code load:} lists the features of its seeds. Without such a
+ * line each seed draws its own faults. Seeds run, beginning with {@code seeds:}, until one shows an invariant violation
+ * or an anomaly that {@code violates:} or {@code finds:} names.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
