@@ -100,7 +100,14 @@ class ObjectStorageTest {
             hung.countDown();
             return true;
         });
-        CompletableFuture<?> task = isRead ? storage.submit(Pool.READ, objects -> objects.head("a")) : upload(storage);
+        CompletableFuture<?> task = storage.submit(Pool.UPLOAD, objects -> {
+            if (isRead) {
+                objects.head("a");
+            } else {
+                objects.put("a", new byte[1]);
+            }
+            return true;
+        });
         hung.await();
         advance(31);
         assertFails(Kind.UNAVAILABLE, "did not respond", task);
