@@ -10,6 +10,7 @@ import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
+import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GetTopicResponse;
@@ -22,6 +23,7 @@ import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -83,6 +85,35 @@ class ClusterHealthTest {
         GetClusterResponse health = cluster.via(leader % 3 + 1).health();
         assertEquals(List.of(), health.getLeaderlessList());
         assertFalse(health.toString().contains("cluster recover"), health::toString);
+    }
+
+    @Test
+    void frequentTransfersBesideALaggingReplicaAreNotLeaderless() {
+        start();
+        transferTo(1);
+        cluster.broker(3).delaySyncs(Duration.ofMinutes(1));
+        cluster.via(1).produce("t", 0, "second");
+
+        Future<GetClusterResponse> check = ClusterServiceGrpc.newFutureStub(
+                        cluster.via(1).channel())
+                .getCluster(GetClusterRequest.getDefaultInstance());
+        // Each leader waits two seconds for broker 3, and is replaced before it reports.
+        for (int next = 2; !check.isDone(); next = 3 - next) {
+            cluster.advance(Duration.ofMillis(1300));
+            transferTo(next);
+        }
+
+        GetClusterResponse health = check.resultNow();
+        assertEquals(List.of(), health.getLeaderlessList(), health::toString);
+        assertTrue(health.getUnderReplicatedList().contains(partition("t", 0)), health::toString);
+    }
+
+    private void transferTo(int broker) {
+        var _ = PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel())
+                .transferLeadership(TransferLeadershipRequest.newBuilder()
+                        .setTarget(partition("t", 0))
+                        .setToBroker(broker)
+                        .build());
     }
 
     @Test

@@ -104,6 +104,10 @@ public final class BrokerInspector {
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
         private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
         private final Map<RaftGroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
+
+        /** For each group, the last sample in which this broker led it with a responding majority. */
+        private final Map<RaftGroupId, List<BrokerReport.Progress>> served = new ConcurrentHashMap<>();
+
         private final CompletableFuture<String> queueProblem;
         private List<RaftGroup> groups = List.of();
         private long statsVersion = -1;
@@ -140,7 +144,8 @@ public final class BrokerInspector {
 
         private boolean isUnsettled(RaftGroup group) {
             BrokerReport.Replica replica = Objects.requireNonNull(replicas.get(group.id()));
-            return replica.waiting() || !replica.progress().stream().allMatch(BrokerReport.Progress::caughtUp);
+            return replica.leader()
+                    && (replica.waiting() || !replica.progress().stream().allMatch(BrokerReport.Progress::caughtUp));
         }
 
         /** Runs on the group's event loop. */
@@ -152,8 +157,12 @@ public final class BrokerInspector {
             List<BrokerReport.Progress> progress = status.role() == Role.LEADER
                     ? probes.computeIfAbsent(group.id(), _ -> new ReplicationProbe(sources.tickMs()))
                             .sample(status, group.peers())
-                    : List.of();
-            replicas.put(group.id(), describe(group, status, progress));
+                    : served.getOrDefault(group.id(), List.of());
+            BrokerReport.Replica replica = describe(group, status, progress);
+            replicas.put(group.id(), replica);
+            if (!replica.waiting() && BrokerReport.Progress.isMajorityResponding(progress)) {
+                served.put(group.id(), progress);
+            }
         }
 
         private CompletableFuture<BrokerReport> finishOrRepeat() {
@@ -175,6 +184,7 @@ public final class BrokerInspector {
                     && queueProblem.isDone()
                     && pings.values().stream().allMatch(Future::isDone)
                     && replicas.values().stream()
+                            .filter(BrokerReport.Replica::leader)
                             .flatMap(replica -> replica.progress().stream())
                             .allMatch(progress -> progress.caughtUp()
                                     || isUnreachable(progress.replica().brokerId()));

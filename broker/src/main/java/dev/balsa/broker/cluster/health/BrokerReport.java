@@ -4,6 +4,7 @@ import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -87,8 +88,8 @@ public record BrokerReport(
      *     {@link #UNKNOWN} on releases that do not report it
      * @param waiting it leads a coordinator partition, but does not serve requests yet
      * @param haltReason null unless the replica has halted
-     * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report
-     *     progress
+     * @param progress on a leader, all replicas including itself; on a follower that served as the leader earlier in
+     *     the same inspection, its last such view; otherwise empty, as on releases that do not report progress
      * @param sizeBytes of its segments and compacted files; {@link #UNKNOWN} on releases that do not report it
      * @param startsLate it lacks old records without knowing of their deletion
      */
@@ -121,7 +122,12 @@ public record BrokerReport(
             boolean responding,
             boolean caughtUp,
             long matchIndex,
-            long lastContactMs) {}
+            long lastContactMs) {
+        static boolean isMajorityResponding(Collection<Progress> replicas) {
+            List<Progress> voters = replicas.stream().filter(Progress::voter).toList();
+            return voters.stream().filter(Progress::responding).count() > voters.size() / 2;
+        }
+    }
 
     long sizeBytes() {
         return replicas.values().stream()

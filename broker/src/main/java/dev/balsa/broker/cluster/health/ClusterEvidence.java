@@ -65,28 +65,33 @@ record ClusterEvidence(
         return group(RaftGroupId.METADATA, controllers);
     }
 
-    /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
     private PartitionEvidence group(RaftGroupId id, List<ReplicaId> assigned) {
+        return bestRound(id, assigned).orFormerLeader();
+    }
+
+    /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
+    private PartitionEvidence bestRound(RaftGroupId id, List<ReplicaId> assigned) {
         PartitionEvidence latest = new PartitionEvidence(id, assigned, reports, connected);
         return latest.availability().isTransient() ? earlier.getOrDefault(id, latest) : latest;
     }
 
     /**
-     * Returns the evidence for each Raft group that should be serving.
+     * Returns the evidence for each Raft group that should be serving. Former leaders do not count here, so that the
+     * check repeats its round.
      *
      * @param name a topic; empty selects all, and the metadata log
      */
     Map<RaftGroupId, PartitionEvidence> groups(String name) {
         Map<RaftGroupId, PartitionEvidence> groups = new HashMap<>();
         if (name.isEmpty() || name.equals(METADATA.topic())) {
-            groups.put(RaftGroupId.METADATA, metadataLog());
+            groups.put(RaftGroupId.METADATA, bestRound(RaftGroupId.METADATA, controllers));
         }
         image.topics().values().stream()
                 .filter(topic -> name.isEmpty() || name.equals(topic.name()))
                 .filter(topic -> !image.backups().isRestoring(topic.name()))
                 .flatMap(topic -> topic.partitions().stream())
                 .forEach(partition ->
-                        groups.put(partition.group(), group(partition.group(), image.targetReplicas(partition))));
+                        groups.put(partition.group(), bestRound(partition.group(), image.targetReplicas(partition))));
         return groups;
     }
 

@@ -40,22 +40,49 @@ final class PartitionEvidence {
      */
     PartitionEvidence(
             RaftGroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports, Set<Integer> connected) {
+        this(group, assigned, reports, connected, false);
+    }
+
+    private PartitionEvidence(
+            RaftGroupId group,
+            List<ReplicaId> assigned,
+            Map<Integer, BrokerReport> reports,
+            Set<Integer> connected,
+            boolean usesFormerLeader) {
         this.group = group;
         this.assigned = assigned;
         this.reports = reports;
         this.connected = connected;
         int newestId = reports.keySet().stream()
                 .filter(id -> hosted(id).haltReason() == null)
+                .filter(id -> !usesFormerLeader || isFormerLeader(hosted(id)))
                 .max(Comparator.comparing(this::hosted, MOST_RECENT))
                 .orElse(UNKNOWN);
         newest = hosted(newestId);
-        newest.progress().forEach(one -> progress.put(one.replica(), one));
+        if (newest.leader() || usesFormerLeader) {
+            newest.progress().forEach(one -> progress.put(one.replica(), one));
+        }
         if (newest.leader() && progress.isEmpty()) {
             assigned.forEach(replica -> progress.put(replica, selfReported(replica)));
         }
-        List<Progress> voters =
-                progress.values().stream().filter(Progress::voter).toList();
-        leaderId = voters.stream().filter(Progress::responding).count() > voters.size() / 2 ? newestId : UNKNOWN;
+        leaderId = Progress.isMajorityResponding(progress.values()) ? newestId : UNKNOWN;
+    }
+
+    /**
+     * Returns this evidence, or, if the group only seems to be electing, the view of a leader that served during the
+     * round. A leader waits for a lagging follower before it reports, so frequent transfers can make every round miss
+     * the current leader. That view is a last resort, because it may end before the followers had time to catch up.
+     */
+    PartitionEvidence orFormerLeader() {
+        if (availability() != Availability.ELECTING) {
+            return this;
+        }
+        var former = new PartitionEvidence(group, assigned, reports, connected, true);
+        return former.availability() == Availability.SERVING ? former : this;
+    }
+
+    private static boolean isFormerLeader(BrokerReport.Replica replica) {
+        return !replica.leader() && !replica.progress().isEmpty();
     }
 
     private BrokerReport.Replica hosted(int brokerId) {
@@ -81,7 +108,10 @@ final class PartitionEvidence {
     /** Returns whether a leader that reports progress could not confirm that {@code observer} follows its log. */
     boolean isBehind(ReplicaId observer) {
         Progress seen = progress.get(observer);
-        return !newest.progress().isEmpty() && !assigned.contains(observer) && (seen == null || !seen.caughtUp());
+        return !newest.progress().isEmpty()
+                && !progress.isEmpty()
+                && !assigned.contains(observer)
+                && (seen == null || !seen.caughtUp());
     }
 
     /**

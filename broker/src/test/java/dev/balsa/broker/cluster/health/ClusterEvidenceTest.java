@@ -398,6 +398,28 @@ class ClusterEvidenceTest {
     }
 
     @Test
+    void formerLeaderCoversAnElectionButNotALostMajority() {
+        var lagging = new Progress(id(3), true, true, false, 4, 0);
+        BrokerReport.Replica former = Copy.of(leader(false, inSync(1), inSync(2), lagging))
+                .with(BrokerReport.Replica::leader, false)
+                .with(BrokerReport.Replica::term, 3)
+                .build();
+        report(1).replicas().put(GROUP, former);
+        assertEquals(
+                List.of(ClusterHealth.Kind.UNDER_REPLICATED),
+                evidence(Map.of()).verdict().problems().stream()
+                        .map(ClusterHealth.Problem::kind)
+                        .toList());
+        assertEquals(
+                Availability.ELECTING,
+                Objects.requireNonNull(evidence(Map.of()).groups("").get(GROUP)).availability());
+
+        reports.keySet().removeAll(List.of(2, 3));
+        report(1).unreachablePeers().addAll(List.of(2, 3));
+        assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
     void coordinatorThatLeadsButDoesNotServe() {
         report(1).replicas().put(GROUP, leader(true, inSync(1), inSync(2), inSync(3)));
         assertProblems("broker 1 leads t-0 but does not serve");
