@@ -42,6 +42,9 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  */
 final class S3ObjectStore implements ObjectStore {
     private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
+    /** The least that a download must receive per timeout, so that a trickle cannot hold a thread for days. */
+    private static final int PROGRESS_BYTES = 64 << 10;
+
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
     private static final String AS_OF = "as-of=";
@@ -99,8 +102,20 @@ final class S3ObjectStore implements ObjectStore {
 
     @Override
     public byte[] get(String key, long position, int length) throws IOException {
+        return get(key, position, length, () -> {});
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length, Runnable onProgress) throws IOException {
         String name = name(key);
-        return send(key, readActions(), length, (s3, _) -> download(s3, name, versionId(s3, key), position, length));
+        return send(
+                key,
+                readActions(),
+                0,
+                (s3, timed) -> download(s3, name, versionId(s3, key), position, length, () -> {
+                    timed.onProgress();
+                    onProgress.run();
+                }));
     }
 
     private String readActions() {
@@ -126,7 +141,8 @@ final class S3ObjectStore implements ObjectStore {
         return new VersionListing(s3, bucket, asOf);
     }
 
-    private byte[] download(S3Client s3, String name, @Nullable String versionId, long position, int length)
+    private byte[] download(
+            S3Client s3, String name, @Nullable String versionId, long position, int length, Runnable onProgress)
             throws IOException {
         String range = "bytes=" + position + "-" + (position + Math.max(1, length) - 1);
         try (ResponseInputStream<GetObjectResponse> in = s3.getObject(
@@ -143,7 +159,11 @@ final class S3ObjectStore implements ObjectStore {
             byte[] bytes = new byte[Math.clamp(sizeBytes - position, 0, length)];
             in.skipNBytes(bytes.length == 0 ? 0 : position - first);
             // A broken connection must not look like a short object.
-            new DataInputStream(in).readFully(bytes);
+            var body = new DataInputStream(in);
+            for (int offset = 0; offset < bytes.length; offset += PROGRESS_BYTES) {
+                body.readFully(bytes, offset, Math.min(PROGRESS_BYTES, bytes.length - offset));
+                onProgress.run();
+            }
             return bytes;
         } catch (S3Exception e) {
             if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
@@ -183,7 +203,7 @@ final class S3ObjectStore implements ObjectStore {
 
     private boolean exists(S3Client s3, String name) throws IOException {
         try {
-            download(s3, name, null, 0, 1);
+            download(s3, name, null, 0, 1, () -> {});
             return true;
         } catch (S3Exception e) {
             if (S3Errors.isMissingKey(e)) {

@@ -40,7 +40,7 @@ final class TimedRequest implements AutoCloseable {
         this.timeout = timeout;
     }
 
-    /** @param bytes the size of a download or copy, which extends the timeout */
+    /** @param bytes the size of a copy, which extends the timeout */
     <T> T run(long bytes, Callable<T> request) throws IOException, ExecutionException, TimeoutException {
         extendDeadline(bytes);
         FutureTask<T> result = new FutureTask<>(request);
@@ -74,6 +74,11 @@ final class TimedRequest implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Restarts the timeout, because a part of a download has arrived. */
+    void onProgress() {
+        extendDeadline(0);
     }
 
     private synchronized <T> T access(Access<T> content) throws IOException {

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
@@ -124,6 +125,37 @@ class FaultyServerTest {
             }
         }
         assertFalse(interrupted.get());
+    }
+
+    @Test
+    @Tag("full") // Real time has to pass.
+    void downloadMayTakeLongerThanTheTimeoutWhileItAdvances() throws IOException {
+        byte[] part = new byte[64 << 10];
+        int parts = 48;
+        server.createContext("/", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, (long) parts * part.length);
+                for (int i = 0; i < parts; i++) {
+                    // Models a link of 256 KiB/s.
+                    LockSupport.parkNanos(Duration.ofMillis(250).toNanos());
+                    exchange.getResponseBody().write(part);
+                    exchange.getResponseBody().flush();
+                }
+            }
+        });
+        try (ObjectStore store = store(Duration.ofSeconds(10))) {
+            assertEquals(parts * part.length, store.get("a", 0, parts * part.length).length);
+        }
+    }
+
+    @Test
+    void downloadReportsItsProgress() throws IOException {
+        answer(200, Map.of(), "x".repeat(150 << 10));
+        var parts = new AtomicInteger();
+        try (ObjectStore store = store(LONG_TIMEOUT)) {
+            assertEquals(150 << 10, store.get("a", 0, 1 << 20, parts::incrementAndGet).length);
+        }
+        assertEquals(3, parts.get());
     }
 
     @Test

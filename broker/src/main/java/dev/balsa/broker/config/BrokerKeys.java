@@ -331,7 +331,7 @@ public final class BrokerKeys {
             "object.store.timeout.ms",
             ConfigType.number(100, 3_600_000),
             "30000",
-            "A request to the object store fails after this long without progress. A download, a copy and the end of an upload get this time once more per 32 MiB.");
+            "A request to the object store fails after this long without progress. A download from S3 makes progress with every 64 KiB. A copy and the end of an upload get this time once more per 32 MiB.");
     public static final ConfigKey<Integer> OBJECT_STORE_GC_INTERVAL_MS = key(
             "object.store.gc.interval.ms",
             ConfigType.number(100, 86_400_000),

@@ -27,8 +27,13 @@ record CheckedStore(ObjectStore store, Check check, Check beforeWrite) implement
 
     @Override
     public byte[] get(String key, long position, int length) throws IOException {
+        return get(key, position, length, () -> {});
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length, Runnable onProgress) throws IOException {
         try {
-            return store.get(key, position, length);
+            return store.get(key, position, length, onProgress);
         } catch (ObjectStoreException e) {
             throw checked(e);
         }

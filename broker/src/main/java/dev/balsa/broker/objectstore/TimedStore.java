@@ -88,7 +88,7 @@ final class TimedStore implements ObjectStore {
 
     @Override
     public byte[] get(String key, long position, int length) throws IOException {
-        byte[] bytes = call(Access.READ, key, length, () -> store.get(key, position, length));
+        byte[] bytes = call(Access.READ, key, length, () -> store.get(key, position, length, () -> setDeadline(0)));
         counters.bytesRead.add(bytes.length);
         return bytes;
     }
@@ -171,6 +171,10 @@ final class TimedStore implements ObjectStore {
 
     private void extendDeadline(long bytes) throws ObjectStoreException {
         requireWanted();
+        setDeadline(bytes);
+    }
+
+    private void setDeadline(long bytes) {
         watch.deadlineNanos =
                 nanoTime.getAsLong() + ObjectStore.timeoutFor(bytes, timeout).toNanos();
     }

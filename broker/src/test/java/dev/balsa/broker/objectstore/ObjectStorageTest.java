@@ -23,6 +23,7 @@ import dev.balsa.testing.MemoryObjectStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,6 +134,27 @@ class ObjectStorageTest {
         });
         watched.complete(true);
         assertTrue(task.get());
+    }
+
+    @Test
+    void slowDownloadSucceedsWhileItAdvances() throws Exception {
+        CompletableFuture<Boolean> watched = new CompletableFuture<>();
+        var slow = (ObjectStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ObjectStore.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("get")) {
+                        watched.join();
+                        for (int part = 0; part < 3; part++) {
+                            advance(20);
+                            ((Runnable) arguments[3]).run();
+                        }
+                    }
+                    return method.invoke(store, arguments);
+                });
+        store.put("a", new byte[9]);
+        var task =
+                pooled(new CheckedStore(slow, () -> {}, () -> {})).submit(Pool.READ, objects -> objects.get("a", 0, 9));
+        watched.complete(true);
+        assertEquals(9, task.get().length);
     }
 
     @Test

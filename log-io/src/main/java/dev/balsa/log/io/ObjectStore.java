@@ -61,6 +61,15 @@ public interface ObjectStore extends AutoCloseable {
     /** Returns {@code length} bytes from {@code position}, or fewer, even none, if the object ends before. */
     byte[] get(String key, long position, int length) throws IOException;
 
+    /**
+     * Like {@link #get(String, long, int)}, for a caller that has to tell a slow download from a stalled one.
+     *
+     * @param onProgress called on any thread after each part that arrives, if the store can observe that
+     */
+    default byte[] get(String key, long position, int length, Runnable onProgress) throws IOException {
+        return get(key, position, length);
+    }
+
     /** Returns the size in bytes; empty if the object does not exist. */
     OptionalLong head(String key) throws IOException;
 
