@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +47,13 @@ class LocalClusterOptionsTest {
         Path backups = Files.createDirectory(store.directory().resolve("backups"));
         cluster.purge();
         assertTrue(Files.deleteIfExists(backups));
+
+        Path marker = store.directory().resolve(new ObjectKeys("c").endOfManifests());
+        Files.createDirectories(marker.getParent());
+        Files.createFile(marker);
+        Path copy = Files.createFile(store.directory().resolve(ObjectKeys.MANIFEST_COPIES + "c/b.manifest"));
+        store.purge();
+        assertTrue(Files.deleteIfExists(copy));
         store.purge();
         assertTrue(Files.notExists(store.directory()));
     }
