@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.EndpointChannels;
@@ -31,6 +32,10 @@ record BrokerContext(
         ResourceStack resources) {
     BrokerDependencies dependencies() {
         return faults.dependencies();
+    }
+
+    HeapBudget heap() {
+        return storage.heap();
     }
 
     MonotonicClock clock() {

@@ -12,6 +12,8 @@ import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
@@ -380,6 +382,11 @@ public final class BrokerSettings {
                 groupTopicReplicationFactor() == 0,
                 hasObjectStore,
                 FirstAdministrator.read(config, salts));
+    }
+
+    HeapBudget heap(long heapBytes) {
+        long cacheBytes = config.get(BrokerKeys.STATE_CACHE_BYTES);
+        return new HeapBudget(heapBytes, cacheBytes > 0 ? Map.of(HeapUse.STATE_CACHE, cacheBytes) : Map.of());
     }
 
     BrokerCapacity capacity(long heapBytes) {

@@ -6,6 +6,7 @@ import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.StoredImage;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
@@ -46,7 +47,8 @@ record BrokerStorage(
         SnapshotFiles snapshots,
         StoredImage images,
         MetadataImage loaded,
-        GroupLog metadataLog) {
+        GroupLog metadataLog,
+        HeapBudget heap) {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerStorage.class);
     private static final UUID METADATA_TOPIC_ID = new UUID(0, 0);
 
@@ -70,6 +72,7 @@ record BrokerStorage(
         ReplicaId self = new ReplicaId(identity.brokerId(), identity.incarnation());
         checkIdentity(settings, path, identity, controllers, self);
 
+        HeapBudget heap = settings.heap(dependencies.platform().heapBytes());
         // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
         FutureTask<StateStore> opening =
                 new FutureTask<>(() -> dependencies.platform().state(dependencies.files(), path.resolve("state")));
@@ -94,7 +97,7 @@ record BrokerStorage(
                     "data directory " + path + ": " + FeatureLevel.describeTooLow(loaded.featureLevel()));
         }
         GroupLog metadataLog = metadataLog(logs, loaded, self, controllers);
-        return new BrokerStorage(identity, controllers, logs, state, snapshots, images, loaded, metadataLog);
+        return new BrokerStorage(identity, controllers, logs, state, snapshots, images, loaded, metadataLog, heap);
     }
 
     private static List<ControllerVoter> controllers(Path path, DataDirectory.Identity identity) throws IOException {

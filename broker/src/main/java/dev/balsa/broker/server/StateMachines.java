@@ -133,7 +133,7 @@ final class StateMachines {
         capacity = settings.capacity(heapBytes);
         budgets = settings.partitionBudgets(heapBytes, diskBytes);
         uploads = new UploadQueue(context.objects(), heapBytes);
-        queueMemory = new QueueMemory(heapBytes);
+        queueMemory = new QueueMemory(context.heap());
         replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
         producerExpiry = new ProducerExpiry(
                 replicas::producerStates,

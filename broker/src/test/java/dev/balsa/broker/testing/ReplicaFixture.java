@@ -1,6 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -62,7 +63,7 @@ public final class ReplicaFixture {
     public final Replicas replicas;
     public final FakeGroup group;
     public final PartitionReplica replica;
-    public final QueueMemory queueMemory = new QueueMemory(1 << 30);
+    public final QueueMemory queueMemory = new QueueMemory(new HeapBudget(1 << 30));
     public List<QueuePolicy> queues = List.of();
     public DeadLetterSink deadLetters = _ -> new CompletableFuture<>();
     public ProducePolicy policy = DEFAULT_POLICY;

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.queue;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.IndexedBatch;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * its topic at once, so memory is reserved before a large allocation. Not thread-safe.
  */
 final class BatchDecoder {
-    private static final int HEAP_PER_BATCH = 3;
-
     private final Decompressor decompressor = new Decompressor();
     private final List<Long> reservations = new ArrayList<>();
     private final QueueMemory memory;
@@ -57,11 +56,12 @@ final class BatchDecoder {
     }
 
     private void reserve(long bytes) throws FailureException {
-        if (bytes > memory.heapBytes / HEAP_PER_BATCH) {
+        if (bytes > memory.largeRecords.account.maxBytes()) {
             throw Failure.of(
                             ErrorReason.THROTTLED,
                             "the queue's next batch expands to " + (bytes >> 20) + " MiB; give the brokers more than "
-                                    + HEAP_PER_BATCH * Math.ceilDiv(bytes, 1 << 20) + " MiB of heap")
+                                    + HeapUse.QUEUE_LARGE_RECORDS.heapFor(Math.ceilDiv(bytes, 1 << 20))
+                                    + " MiB of heap")
                     .withRetryAfterMs(1_000)
                     .toException();
         }

@@ -1,8 +1,10 @@
 package dev.balsa.broker.partition.queue;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.common.error.ErrorReason;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** The broker-wide budgets of queues. Thread-safe. */
 public final class QueueMemory {
@@ -15,14 +17,11 @@ public final class QueueMemory {
     /** The same above {@link #MAX_REGULAR_BYTES} each, so that they cannot starve the others. */
     final Budget largeRecords;
 
-    final long heapBytes;
-
-    /** Gives each budget a sixteenth of the heap. */
-    public QueueMemory(long heapBytes) {
-        this.state = new Budget(heapBytes / 16);
-        this.records = new Budget(heapBytes / 16);
-        this.largeRecords = new Budget(heapBytes / 16);
-        this.heapBytes = heapBytes;
+    public QueueMemory(HeapBudget heap) {
+        this.state = new Budget(heap.account(HeapUse.QUEUE_STATE), Long.MAX_VALUE);
+        this.records = new Budget(heap.account(HeapUse.QUEUE_RECORDS), Long.MAX_VALUE);
+        // The rest of that row is for the one batch that may exceed this.
+        this.largeRecords = new Budget(heap.account(HeapUse.QUEUE_LARGE_RECORDS), records.account.maxBytes());
     }
 
     Budget forRecords(long sizeBytes) {
@@ -43,24 +42,25 @@ public final class QueueMemory {
 
     /** The estimated heap of the unfinished records. */
     public long stateBytes() {
-        return state.usedBytes.get();
+        return state.account.usedBytes();
     }
 
     /** Beyond this, a queue gets new records only while it has very few unfinished ones. */
     public long maxStateBytes() {
-        return state.maxBytes;
+        return state.account.limitBytes();
     }
 
     static final class Budget {
+        final HeapAccount account;
         private final long maxBytes;
-        private final AtomicLong usedBytes = new AtomicLong();
 
-        Budget(long maxBytes) {
+        Budget(HeapAccount account, long maxBytes) {
+            this.account = account;
             this.maxBytes = maxBytes;
         }
 
         void add(long bytes) {
-            usedBytes.addAndGet(bytes);
+            account.add(bytes);
         }
 
         /** Whether others have left any room. What the caller holds must not keep it from using that. */
@@ -69,17 +69,18 @@ public final class QueueMemory {
         }
 
         synchronized boolean tryAdd(long bytes, long ownBytes) {
-            boolean isAdmitted = admits(ownBytes);
+            boolean isAdmitted =
+                    admits(ownBytes) && (bytes <= MAX_REGULAR_BYTES || bytes <= account.freeBytes() + ownBytes);
             add(isAdmitted ? bytes : 0);
             return isAdmitted;
         }
 
         long freeBytes() {
-            return maxBytes - usedBytes.get();
+            return Math.min(maxBytes, account.limitBytes()) - account.usedBytes();
         }
 
         boolean isExhausted() {
-            return usedBytes.get() >= maxBytes;
+            return freeBytes() <= 0;
         }
     }
 }

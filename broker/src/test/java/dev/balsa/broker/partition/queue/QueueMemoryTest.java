@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.common.compression.CompressionLevels;
@@ -83,7 +84,7 @@ class QueueMemoryTest {
     @ParameterizedTest
     @CsvSource({"NONE", "LZ4"})
     void lastingShortageIsReportedAndSparesSmallBatches(CompressionType type) throws IOException {
-        memory.largeRecords.add(memory.heapBytes);
+        memory.largeRecords.add(1L << 30);
         queue.produce("a", type);
         assertEquals("ok", queue.ack(queue.receive(1).getFirst(), ShareAck.Type.ACCEPT));
         produce(type, 3);
@@ -92,7 +93,7 @@ class QueueMemoryTest {
             queue.advanceMs(1_000);
         }
         assertTrue(queue.stats().problem().contains("larger heap"));
-        memory.largeRecords.add(-memory.heapBytes);
+        memory.largeRecords.add(-1L << 30);
         assertFalse(queue.receive(2).isEmpty());
         assertEquals("", queue.stats().problem());
     }
@@ -100,7 +101,7 @@ class QueueMemoryTest {
     @Test
     void batchThatWouldFillTheHeapIsRefused() throws IOException, InvalidBatchException {
         RecordBatch batch = RecordBatch.of(batch(CompressionType.SNAPPY, 3));
-        BatchDecoder decoder = new BatchDecoder(new QueueMemory(8 * MIB), 0);
+        BatchDecoder decoder = new BatchDecoder(new QueueMemory(new HeapBudget(8 * MIB)), 0);
         FailureException refused = assertThrows(FailureException.class, () -> decoder.decode(batch));
         assertTrue(refused.failure().message().contains("12 MiB of heap"));
     }

@@ -1,0 +1,54 @@
+package dev.balsa.broker.limit;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Divides one total, which is smaller than the heap, among the rows of {@link HeapUse}. No other class derives a size
+ * from the heap. Thread-safe.
+ */
+public final class HeapBudget {
+    /** What an empty broker needs. */
+    private static final long BASE_BYTES = 24L << 20;
+
+    private final long totalBytes;
+    private final Map<HeapUse, HeapAccount> accounts = new EnumMap<>(HeapUse.class);
+    private final AtomicLong unclaimedBytes = new AtomicLong();
+
+    public HeapBudget(long heapBytes) {
+        this(heapBytes, Map.of());
+    }
+
+    /** @param configuredMaxBytes replaces the maximums of rows, which leaves the total as it is */
+    public HeapBudget(long heapBytes, Map<HeapUse, Long> configuredMaxBytes) {
+        // The last sixth is for the garbage collector, and for what a thread holds during one task.
+        totalBytes = Math.max(heapBytes - BASE_BYTES, heapBytes / 2) / 6 * 5;
+        unclaimedBytes.set(totalBytes);
+        for (HeapUse use : HeapUse.values()) {
+            long maxBytes = configuredMaxBytes.getOrDefault(
+                    use, Math.max(heapBytes / use.maxDivisor, (long) use.lowestMaxMib << 20));
+            long guaranteedBytes = Math.min(maxBytes, heapBytes / use.guaranteedDivisor);
+            unclaimedBytes.addAndGet(-guaranteedBytes);
+            accounts.put(
+                    use,
+                    new HeapAccount(
+                            guaranteedBytes, maxBytes, unclaimedBytes, heapBytes / 10 * use.kind.tenthsLeftFree));
+        }
+    }
+
+    /** Returns the row's account, which all its users share. */
+    public HeapAccount account(HeapUse use) {
+        return Objects.requireNonNull(accounts.get(use));
+    }
+
+    public long totalBytes() {
+        return totalBytes;
+    }
+
+    /** What the rows use, each counted with at least its guaranteed part. */
+    public long claimedBytes() {
+        return totalBytes - unclaimedBytes.get();
+    }
+}
