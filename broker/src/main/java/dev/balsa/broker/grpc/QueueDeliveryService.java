@@ -32,7 +32,7 @@ public final class QueueDeliveryService {
                                                 call,
                                                 request.getMaxRecords(),
                                                 request.getMaxBytes(),
-                                                request.getLongPoll()))
+                                                request.getLongPoll(), request.getConcurrent()))
                                 .thenApply(records -> AcquireRecordsResponse.newBuilder()
                                         .setRecords(records)
                                         .build()))

@@ -38,7 +38,8 @@ public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
                 .setQueueId(queueId)
                 .setMaxRecords(demand.maxRecords())
                 .setMaxBytes(demand.maxBytes())
-                .setLongPoll(demand.isLongPoll());
+                .setLongPoll(demand.isLongPoll())
+.setConcurrent(demand.isConcurrent());
         partition.ifPresent(request::setPartition);
         return channels.fetches()
                 .onBehalfOf(demand.context())

@@ -148,6 +148,7 @@ record ApplicationLayer(
                 startOffsets,
                 groupTypes,
                 access,
+                quotas,
                 threads.calls());
         var fetch = new FetchApi(
                 partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
@@ -165,13 +166,14 @@ record ApplicationLayer(
                 partitions,
                 leaders::version,
                 new QueueDeliveryClient(context.identity().clusterId(), control.forwarding),
+quotas,
                 clock,
                 threads.control(),
                 new FairExecutor(threads.responses()),
                 new FairExecutor(threads.validation()),
                 context.wallClock(),
                 group -> ProducePolicy.of(metadata.image(), group, machines.topicDefaults, replication::batchLimit));
-        var queues = new QueueApi(delivery, access, quotas, interception);
+        var queues = new QueueApi(delivery, access, interception);
         var deadLetters = new DeadLetterWriter(delivery, memory);
         machines.writeDeadLettersWith(deadLetters);
         var api = new BrokerApi(

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /** Serves one Acknowledge request, with one call per local partition and one per other leader. */
@@ -52,7 +53,8 @@ final class Acknowledgements {
     /** Each element has one writer, whose future the response waits for. */
     private final AcknowledgeResult[] results;
 
-    private volatile int lockMs;
+    /** The shortest that a leader has reported; their metadata may differ. */
+    private final AtomicInteger lockMs = new AtomicInteger();
 
     /** @param timeoutNanos returns the time for a call to a leader that starts now */
     Acknowledgements(
@@ -88,7 +90,7 @@ final class Acknowledgements {
         return send(targets, false)
                 .thenApply(_ -> AcknowledgeResponse.newBuilder()
                         .addAllResults(Arrays.asList(results))
-                        .setLockMs(lockMs)
+                        .setLockMs(lockMs.get())
                         .build());
     }
 
@@ -98,8 +100,10 @@ final class Acknowledgements {
             case ACKNOWLEDGE_TYPE_RELEASE -> ShareAck.Type.RELEASE;
             case ACKNOWLEDGE_TYPE_REJECT -> ShareAck.Type.REJECT;
             case ACKNOWLEDGE_TYPE_RENEW -> ShareAck.Type.RENEW;
+            case ACKNOWLEDGE_TYPE_RETURN -> ShareAck.Type.RETURN;
+            case ACKNOWLEDGE_TYPE_START -> ShareAck.Type.START;
             case ACKNOWLEDGE_TYPE_UNSPECIFIED, UNRECOGNIZED ->
-                throw Failures.invalid("the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT or RENEW")
+                throw Failures.invalid("the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START")
                         .toException();
         };
     }
@@ -165,18 +169,24 @@ final class Acknowledgements {
             }
         }
         var share = ShareRequest.acknowledge(
-                queue.id(), "", items.stream().map(Item::ack).toList());
+                queue.id(), StateQuota.of(shared.quotas(), access.context()).caller("", false), items.stream().map(Item::ack).toList());
         return orFail(
                 items,
                 shared.within(timeoutNanos.getAsLong(), replica.queues().share(share))
                         .thenAccept(result -> {
-                            lockMs = result.lockMs();
+                            onLock(result.lockMs());
                             for (int i = 0; i < items.size(); i++) {
                                 Failure failure = result.ackFailures().get(i);
                                 results[items.get(i).index()] =
                                         failure == null ? AcknowledgeResult.getDefaultInstance() : failed(failure);
                             }
                         }));
+    }
+
+    private void onLock(int reportedMs) {
+        if (reportedMs > 0) {
+            lockMs.updateAndGet(ms -> ms == 0 ? reportedMs : Math.min(ms, reportedMs));
+        }
     }
 
     private boolean allowsRenew() {
@@ -193,9 +203,7 @@ final class Acknowledgements {
                 shared.peers()
                         .acknowledge(access.context(), leaderId, part.build(), timeoutNanos.getAsLong())
                         .thenAccept(response -> {
-                            if (response.getLockMs() > 0) {
-                                lockMs = response.getLockMs();
-                            }
+                            onLock(response.getLockMs());
                             for (int i = 0; i < items.size(); i++) {
                                 results[items.get(i).index()] = response.getResults(i);
                             }

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -36,6 +37,7 @@ public record DeliveryDependencies(
         PartitionRouter router,
         LongSupplier leadersVersion,
         DeliveryPeers peers,
+        Quotas quotas,
         MonotonicClock clock,
         ScheduledExecutorService timer,
         FairExecutor responses,

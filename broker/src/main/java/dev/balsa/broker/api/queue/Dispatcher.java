@@ -78,7 +78,7 @@ final class Dispatcher {
         State state = State.READY;
         int attempts;
 
-        /** Tells the signal of an earlier state. */
+        /** Counts state changes, so that a watch or probe from an earlier state is ignored. */
         int moves;
 
         /** The watch or the probe. */
@@ -97,12 +97,14 @@ final class Dispatcher {
         final CompletableFuture<ReceiveResponse> response = new CompletableFuture<>();
         final Set<Slot> tried = new HashSet<>();
         final boolean isLongPoll;
+        final long startNanos;
         boolean mayWait;
 
         @Nullable
         Failure rejection;
 
-        Call(Demand demand, boolean isLongPoll) {
+        Call(Demand demand, boolean isLongPoll, long startNanos) {
+this.startNanos = startNanos;
             this.demand = demand;
             this.isLongPoll = isLongPoll;
             this.mayWait = isLongPoll;
@@ -141,7 +143,7 @@ final class Dispatcher {
      * may end the call by completing the future; records that arrive later are given back.
      */
     CompletableFuture<ReceiveResponse> receive(Demand demand, long waitNanos) {
-        Call call = new Call(demand, waitNanos > 0);
+        Call call = new Call(demand, waitNanos > 0, clock.nanos());
         if (call.isLongPoll) {
             limit(call.response, waitNanos, () -> endWait(call), () -> waiting.remove(call));
         }
@@ -303,7 +305,8 @@ final class Dispatcher {
         }
         slot.attempts++;
         call.tried.add(slot);
-        var attempt = new Attempt(call, slot, Futures.attempt(() -> slot.source.acquire(call.demand)), clock.nanos());
+        long startNanos = clock.nanos();
+        var attempt = new Attempt(call, slot, Futures.attempt(() -> slot.source.acquire(call.demand)), startNanos);
         attempts.add(attempt);
         var _ = attempt.result().whenComplete((records, thrown) -> serial.execute(() -> end(attempt, records, thrown)));
     }
@@ -321,7 +324,7 @@ final class Dispatcher {
                 suspend(attempt, failure);
             }
         } else if (records.getDeliveriesCount() > 0) {
-            if (!isAwaited || !call.response.complete(records)) {
+            if (!isAwaited || !call.response.complete(afterWait(records, attempt.startNanos() - call.startNanos))) {
                 giveBack.accept(records);
             }
             move(slot, State.READY);
@@ -336,6 +339,14 @@ final class Dispatcher {
             advance(call);
         }
         wake();
+    }
+
+    /** Adds time that has passed before the records were locked to {@code waited_ms}. */
+    static ReceiveResponse afterWait(ReceiveResponse records, long nanos) {
+        int waitedMs = (int) TimeUnit.NANOSECONDS.toMillis(nanos);
+        return waitedMs == 0 || records.getDeliveriesCount() == 0
+                ? records
+                : records.toBuilder().setWaitedMs(records.getWaitedMs() + waitedMs).build();
     }
 
     private void suspend(Attempt attempt, Failure failure) {

@@ -34,14 +34,19 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
 
     @Override
     public CompletableFuture<ReceiveResponse> acquire(Demand demand) {
+        StateQuota quota = StateQuota.of(shared.quotas(), demand.context());
+        if (quota.meter().delayNanos() > 0) {
+            return Futures.failed(quota.exceeded());
+        }
         var request = new ShareRequest(
-                queueId, "", List.of(), demand.maxRecords(), demand.maxBytes(), ShareRequest.Mode.UNCOMPRESSED);
+                queueId, quota.caller("", demand.isConcurrent()), List.of(), demand.maxRecords(), demand.maxBytes(), ShareRequest.Mode.UNCOMPRESSED);
         return replica.queues()
                 .share(request)
-                .thenCompose(result -> respond(result, demand.context().memory()));
+                .thenCompose(result -> respond(result, demand));
     }
 
-    private CompletableFuture<ReceiveResponse> respond(ShareResult result, MemoryAccount memory) {
+    private CompletableFuture<ReceiveResponse> respond(ShareResult result, Demand demand) {
+        MemoryAccount memory = demand.context().memory();
         if (result.acquired().isEmpty()) {
             return result.acquireFailure() == null
                     ? CompletableFuture.completedFuture(ReceiveResponse.getDefaultInstance())
@@ -60,13 +65,13 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
         }
         shared.router().observer().onFetched(replica.partition().topic(), result.batches());
         return CompletableFuture.supplyAsync(
-                () -> decode(result),
+                () -> decode(result, demand.isConcurrent() && result.attempt() == ShareResult.Attempt.LAST_AFTER_EXPIRY),
                 sizeBytes <= MAX_INLINE_BYTES
                         ? Runnable::run
                         : shared.responses().forConnectionOf(memory));
     }
 
-    private ReceiveResponse decode(ShareResult result) {
+    private ReceiveResponse decode(ShareResult result, boolean runsAlone) {
         ReceiveResponse.Builder response = ReceiveResponse.newBuilder().setLockMs(result.lockMs());
         int partition = replica.partition().partition();
         Iterator<AcquiredRange> ranges = result.acquired().iterator();
@@ -89,7 +94,8 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
                                     new Receipts.Receipt(queueId, partition, record.offset(), range.acquisitionId())))
                             .setPartition(partition)
                             .setRecord(CommonMessages.toWire(record, batch))
-                            .setDeliveryCount(range.deliveryCount()));
+                            .setDeliveryCount(range.deliveryCount())
+.setRunAlone(runsAlone));
                 }
             }
         } catch (InvalidBatchException e) {

@@ -6,6 +6,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
@@ -51,12 +52,16 @@ public final class QueueAdminApi {
 
     private static final int MAX_RESET_PARTITIONS = 100_000;
 
+    /** The entry that a reset appends to a partition. */
+    private static final long RESET_BYTES = 80;
+
     private final MetadataSource metadata;
     private final QueueResolver resolver;
     private final QueuePartitions partitions;
     private final StartOffsets startOffsets;
     private final GroupTypes groupTypes;
     private final AccessControl accessControl;
+    private final Quotas quotas;
     private final Executor executor;
 
     /** @param executor does the work that grows with the number of partitions */
@@ -67,7 +72,9 @@ public final class QueueAdminApi {
             StartOffsets startOffsets,
             GroupTypes groupTypes,
             AccessControl accessControl,
+            Quotas quotas,
             Executor executor) {
+        this.quotas = quotas;
         this.metadata = metadata;
         this.resolver = resolver;
         this.partitions = partitions;
@@ -135,6 +142,7 @@ public final class QueueAdminApi {
             TopicName.checkForUsers(request.getTopic());
             Failures.checkRange("the number of partitions", request.getPartitionsCount(), 0, MAX_RESET_PARTITIONS);
             checkTarget(request);
+            StateQuota.of(quotas, context).require();
             return withQueues(
                     request.getGroup(),
                     request.getTopic(),
@@ -150,6 +158,7 @@ public final class QueueAdminApi {
         List<Integer> numbers = request.getPartitionsCount() == 0
                 ? StartOffsets.allPartitions(topic)
                 : request.getPartitionsList().stream().distinct().toList();
+        StateQuota.of(quotas, context).meter().charge(request.getValidateOnly() ? 0 : RESET_BYTES * numbers.size());
         return startOffsets
                 .find(topic, numbers, request, context.timeoutNanos() / 2)
                 .thenComposeAsync(

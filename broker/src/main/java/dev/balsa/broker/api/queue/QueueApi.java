@@ -40,22 +40,20 @@ public final class QueueApi {
 
     private final DeliveryDependencies shared;
     private final AccessControl accessControl;
-    private final Quotas quotas;
     private final QueueRoutes routes;
     private final InterceptedQueueCalls intercepted;
 
     public QueueApi(
-            DeliveryDependencies shared, AccessControl accessControl, Quotas quotas, Interception interception) {
+            DeliveryDependencies shared, AccessControl accessControl, Interception interception) {
         this.shared = shared;
         this.accessControl = accessControl;
-        this.quotas = quotas;
         routes = new QueueRoutes(shared);
         intercepted = new InterceptedQueueCalls(interception, shared);
     }
 
     /**
      * Locks and returns records of one partition. Fails instead of returning none if no partition can be served, and
-     * with {@code THROTTLED} if the caller exceeds its fetch quota for the whole wait.
+     * with {@code THROTTLED} if the caller exceeds its fetch or produce quota for the whole wait.
      */
     public CompletableFuture<ReceiveResponse> receive(RequestContext context, ReceiveRequest request) {
         return intercepted.receive(context, request, () -> serveReceive(context, request));
@@ -72,18 +70,21 @@ public final class QueueApi {
             long waitNanos = Math.min(
                     TimeUnit.MILLISECONDS.toNanos(waitMs), timeoutNanos - Math.min(COMMIT_NANOS, timeoutNanos / 4));
             long startNanos = shared.clock().nanos();
-            Quotas.Meter meter = quotas.meter(context, Quota.Direction.FETCH);
+            Quotas.Meter meter = shared.quotas().meter(context, Quota.Direction.FETCH);
+            StateQuota stateQuota = StateQuota.of(shared.quotas(), context);
+            LongSupplier leftNanos = () -> waitNanos - (shared.clock().nanos() - startNanos);
             int maxBytes = request.getMaxBytes() == 0 ? DEFAULT_BYTES : Math.min(request.getMaxBytes(), MAX_BYTES);
-            var demand = new Demand(context, Math.max(1, request.getMaxRecords()), meter.limit(maxBytes), waitMs > 0);
+            var demand = new Demand(context, Math.max(1, request.getMaxRecords()), meter.limit(maxBytes), waitMs > 0, request.getConcurrent());
             return shared.resolver()
                     .resolve(context, request.getGroup(), request.getTopic(), request.getStart())
-                    .thenCompose(queue -> meter.awaitPaid(
-                                    waitNanos - (shared.clock().nanos() - startNanos))
-                            .thenCompose(isPaid -> isPaid ? routes.find(queue.id()) : Futures.failed(overQuota(meter))))
+                    .thenCompose(queue -> meter.awaitPaid(leftNanos.getAsLong())
+                            .thenCompose(isPaid -> isPaid ? stateQuota.meter().awaitPaid(leftNanos.getAsLong()) : Futures.<Boolean>failed(overQuota(meter)))
+                            .thenCompose(isPaid -> isPaid ? routes.find(queue.id()) : Futures.failed(stateQuota.exceeded())))
                     .thenCompose(route -> {
                         long usedNanos = shared.clock().nanos() - startNanos;
                         var call = route.receive(demand, waitNanos - usedNanos, !request.getNoForward());
-                        return deliver(access, route, shared.within(timeoutNanos - usedNanos, call));
+                        return deliver(access, route, shared.within(timeoutNanos - usedNanos, call))
+                                .thenApply(response -> Dispatcher.afterWait(response, usedNanos));
                     })
                     .thenApply(response -> {
                         meter.charge(response.getSerializedSize());

@@ -100,6 +100,8 @@ final class ShareFetch {
     private final ShareSession.Turn turn;
     private final ShareFetchApi.Request request;
     private final Quotas.Meter meter;
+    private final StateQuota stateQuota;
+    private final ShareRequest.Caller caller;
     private final long startNanos;
     private final CompletableFuture<ShareFetchApi.Response> response = new CompletableFuture<>();
 
@@ -116,6 +118,7 @@ final class ShareFetch {
     private int acquisitions;
     private long acquiredBytes;
     private int lockMs;
+    private boolean hasLastDelivery;
     private boolean mayWait;
     private boolean isWaitTimed;
     private boolean awaitsQuota;
@@ -130,6 +133,8 @@ final class ShareFetch {
         this.turn = turn;
         this.request = request;
         this.meter = dependencies.quotas().meter(access.context(), Quota.Direction.FETCH);
+        this.stateQuota = StateQuota.of(dependencies.quotas(), access.context());
+        this.caller = stateQuota.caller(request.member(), false);
         this.startNanos = dependencies.clock().nanos();
     }
 
@@ -145,7 +150,7 @@ final class ShareFetch {
             }
             for (Part part : parts.values()) {
                 if (!part.unsentAcks.isEmpty()) {
-                    call(part, ShareRequest.acknowledge(part.target().queueId(), request.member(), part.unsentAcks));
+                    call(part, ShareRequest.acknowledge(part.target().queueId(), caller, part.unsentAcks));
                 }
             }
         });
@@ -204,9 +209,12 @@ final class ShareFetch {
         if (access.isRevocable()) {
             watchAccess();
         }
-        awaitsQuota = meter.delayNanos() > 0;
+        awaitsQuota = meter.delayNanos() > 0 || stateQuota.meter().delayNanos() > 0;
         if (awaitsQuota) {
-            when(meter.awaitPaid(Math.max(waitNanos(), MIN_QUOTA_WAIT_NANOS)), (isPaid, _) -> {
+            long timeoutNanos = Math.max(waitNanos(), MIN_QUOTA_WAIT_NANOS);
+            var arePaid = meter.awaitPaid(timeoutNanos)
+                    .thenCombine(stateQuota.meter().awaitPaid(timeoutNanos), Boolean::logicalAnd);
+            when(arePaid, (isPaid, _) -> {
                 awaitsQuota = false;
                 if (isPaid == null || !isPaid) {
                     stopFetching();
@@ -281,7 +289,7 @@ final class ShareFetch {
             call(
                     part,
                     new ShareRequest(
-                            part.target().queueId(), request.member(), part.unsentAcks, maxRecords, maxBytes, mode));
+                            part.target().queueId(), caller, part.unsentAcks, maxRecords, maxBytes, mode));
         }
     }
 
@@ -292,7 +300,9 @@ final class ShareFetch {
         calls.put(number, call);
         when(call, (result, thrown) -> {
             calls.remove(number);
-            lockMs = result == null ? lockMs : result.lockMs();
+            if (result != null) {
+                lockMs = lockMs == 0 ? result.lockMs() : Math.min(lockMs, result.lockMs());
+            }
             if (!sent.acks().isEmpty()) {
                 part.ackFailure = result == null ? Futures.failure(thrown) : firstFailure(result);
             }
@@ -330,10 +340,19 @@ final class ShareFetch {
         long bytes = part.sizeBytes();
         expect(part, part.records() >= sent.maxRecords() || bytes >= sent.maxBytes() ? Supply.BACKLOG : Supply.SOME);
         stopFetching();
-        if (acquiredBytes > 0 && acquiredBytes + bytes > request.bounds().maxBytes()) {
+        boolean isLastDelivery = result.attempt() != ShareResult.Attempt.NOT_LAST;
+        if (isLastDelivery && !hasLastDelivery) {
+            // The consumer may fail the whole response because of another partition's record.
+            parts.values().stream()
+                    .filter(other -> other != part && !other.acquired.isEmpty())
+                    .forEach(Part::undo);
+            acquiredBytes = 0;
+        }
+        if (hasLastDelivery || (acquiredBytes > 0 && acquiredBytes + bytes > request.bounds().maxBytes())) {
             part.undo();
         } else if (access.context().memory().reserveResponse(bytes)) {
             acquiredBytes += bytes;
+            hasLastDelivery = isLastDelivery;
         } else {
             part.undo();
             part.fetchFailure = FetchApi.responseMemoryExhausted();

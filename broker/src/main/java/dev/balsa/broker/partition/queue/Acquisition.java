@@ -18,6 +18,7 @@ final class Acquisition {
     private final BitSet selected = new BitSet();
 
     private @Nullable IndexedBatch partial;
+    private ShareResult.Attempt attempt = ShareResult.Attempt.NOT_LAST;
     private long records;
     private long sizeBytes;
 
@@ -33,17 +34,31 @@ final class Acquisition {
         return batches;
     }
 
-    void fill(RecordSelector selector, QueueDecider decider, boolean isKeyOrdered) {
-        boolean roundsUp = request.mode() == ShareRequest.Mode.WHOLE_BATCHES && !isKeyOrdered;
-        RecordRange.Lock lock = decider.newLock(request.holder());
-        while (records < request.maxRecords()) {
+    ShareResult.Attempt attempt() {
+        return attempt;
+    }
+
+    void fill(RecordSelector selector, QueueDecider decider, QueuePolicy policy) {
+        boolean roundsUp = request.mode() == ShareRequest.Mode.WHOLE_BATCHES && !policy.isKeyOrdered();
+        RecordRange.Lock lock = decider.newLock(request.caller());
+        long maxTogether = Integer.MAX_VALUE;
+        while (records < Math.min(request.maxRecords(), maxTogether)) {
             RecordSelector.Run run = selector.next(roundsUp ? Integer.MAX_VALUE : request.maxRecords() - records);
-            long count = run == null ? 0 : take(run, selector.cache());
-            if (run == null || count == 0) {
+            if (run == null) {
+                break;
+            }
+            RecordRange range = run.range();
+            int deliveryCount = decider.nextDeliveryCount(range);
+            maxTogether = Math.min(maxTogether, policy.maxRecordsWith(deliveryCount));
+            long count = records >= maxTogether ? 0 : take(run.first(maxTogether - records), selector.cache());
+            if (count == 0) {
                 break;
             }
             records += count;
-            add(decider.acquire(run.range().clip(0, run.range().firstOffset() + count), lock));
+            if (deliveryCount >= policy.deliveryLimit()) {
+                attempt = range.lastLock() == null ? ShareResult.Attempt.LAST : ShareResult.Attempt.LAST_AFTER_EXPIRY;
+            }
+            add(decider.acquire(run.first(count).range(), lock));
         }
         closePartial();
     }

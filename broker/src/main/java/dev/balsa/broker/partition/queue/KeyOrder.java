@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class KeyOrder {
-    private static final int RECORD_BYTES = 280;
+    static final int RECORD_BYTES = 280;
 
     private static final class Key {
         final long hash;
@@ -114,6 +114,10 @@ final class KeyOrder {
 
     int blocked() {
         return blocked;
+    }
+
+    int size() {
+        return records.size();
     }
 
     long heapBytes() {

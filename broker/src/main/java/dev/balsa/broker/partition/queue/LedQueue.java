@@ -22,6 +22,11 @@ final class LedQueue {
     private static final long READ_WAIT_MS = 1_000;
     private static final long REMEMBER_MS = TimeUnit.MINUTES.toMillis(5);
     private static final int MIN_REMEMBERED = 16;
+    private static final long MEMORY_CHECK_MS = 1_000;
+    private static final long KEEP_KEYS_MS = 10_000;
+
+    /** The header of an entry, which a request has to itself unless the queue is busy. */
+    private static final int ENTRY_BYTES = 64;
 
     private record Call(CompletableFuture<?> done, Consumer<ShareRound> decide) {}
 
@@ -41,8 +46,10 @@ final class LedQueue {
     private final AvailabilityWatches watches;
     private final ArrayDeque<Call> calls = new ArrayDeque<>();
     private final ArrayDeque<Acquirer> acquirers = new ArrayDeque<>();
+    private final StateShares.Share share;
     private RecordSelector selector;
-    private long chargedBytes;
+    private long memoryCheckNanos;
+    private long keepKeysNanos;
     private long forgetNanos;
 
     /** @param wake asks for a round that includes this queue */
@@ -50,7 +57,8 @@ final class LedQueue {
         this.host = host;
         this.clock = clock;
         this.wake = wake;
-        this.working = new WorkingState(host.committed().get().find(policy.queueId()), policy);
+        this.share = host.shared().memory().shares.open(policy.queueId());
+        this.working = new WorkingState(host.committed().get().find(policy.queueId()), policy, share);
         this.decider = new QueueDecider(working, clock, host.leadership().term());
         this.deadLetters = new DeadLetterPath(host, working, clock, wake);
         this.watches = new AvailabilityWatches(clock);
@@ -63,10 +71,18 @@ final class LedQueue {
         submit(done, _ -> {
             // Acknowledgements never wait for a read.
             long deadlineNanos = request.acks().isEmpty() ? clock.inMs(READ_WAIT_MS) : 0;
+            long changedBytes = working.changedBytes();
             acquirers.add(
                     new Acquirer(request, decider.acknowledge(request.holder(), request.acks()), deadlineNanos, done));
+            meter(request, changedBytes);
             watches.onAcquisition(request.maxRecords());
         });
+    }
+
+    private void meter(ShareRequest request, long changedBytesBefore) {
+        if (working.changedBytes() > changedBytesBefore) {
+            request.caller().meter().accept(ENTRY_BYTES + working.changedBytes() - changedBytesBefore);
+        }
     }
 
     void watch(int maxRecords, CompletableFuture<Void> done) {
@@ -154,6 +170,7 @@ final class LedQueue {
             discardBatches(policy.isolation());
         }
         working.setPolicy(policy);
+        checkMemory();
         deadLetters.run();
         while (!calls.isEmpty()) {
             calls.remove().decide().accept(round);
@@ -170,15 +187,33 @@ final class LedQueue {
             }
         }
         selector.cache().endRound();
-        if (remembersMany()
-                && (clock.nanos() >= forgetNanos || host.shared().memory().state.isExhausted())) {
+        boolean isExceeded = working.chargedShare().isExceeded();
+        if (remembersMany() && (clock.nanos() >= forgetNanos || isExceeded)) {
             working.change(new QueueChange.Forget(MIN_REMEMBERED));
         }
         addChanges(round);
-        charge(working.heapBytes());
         if (deadLetters.isDue()) {
             wake.run();
         }
+    }
+
+    /** Frees the keys of a queue that is idle, or that has more than its share since others have grown. */
+    private void checkMemory() {
+        if (!calls.isEmpty() || !watches.isEmpty()) {
+            keepKeysNanos = clock.inMs(KEEP_KEYS_MS);
+        }
+        if (clock.nanos() >= memoryCheckNanos) {
+            memoryCheckNanos = clock.inMs(MEMORY_CHECK_MS);
+            if (hasManyKeys()
+                    && (clock.nanos() >= keepKeysNanos || working.chargedShare().isExceeded())) {
+                working.forgetKeys();
+            }
+        }
+    }
+
+    private boolean hasManyKeys() {
+        KeyOrder keys = working.keys();
+        return keys != null && keys.size() > RecordSelector.MIN_RECORDS;
     }
 
     private void addChanges(ShareRound round) {
@@ -213,7 +248,10 @@ final class LedQueue {
         Acquisition acquisition = new Acquisition(acquirer.request());
         Failure failure = null;
         if (acquirer.request().maxRecords() > 0 && !acquirer.done().isDone()) {
-            acquisition.fill(selector, decider, working.policy().isKeyOrdered());
+            long changedBytes = working.changedBytes();
+            share.setPrincipal(acquirer.request().caller().principal());
+            acquisition.fill(selector, decider, working.policy());
+            meter(acquirer.request(), changedBytes);
             if (acquisition.ranges().isEmpty() && selector.cache().hasMissed()) {
                 failure = selector.cache().failure();
                 if (failure == null && clock.nanos() < acquirer.deadlineNanos()) {
@@ -230,6 +268,7 @@ final class LedQueue {
                 acquirer.ackFailures(),
                 acquisition.ranges(),
                 acquisition.batches(),
+                acquisition.attempt(),
                 failure,
                 working.policy().lockMs(),
                 host.leadership().term());
@@ -257,6 +296,9 @@ final class LedQueue {
         nanos = acquirers.isEmpty()
                 ? nanos
                 : Math.min(nanos, acquirers.getFirst().deadlineNanos());
+        if (hasManyKeys() || (selector.isShortOfMemory() && !watches.isEmpty())) {
+            nanos = Math.min(nanos, memoryCheckNanos);
+        }
         return remembersMany() ? Math.min(nanos, forgetNanos) : nanos;
     }
 
@@ -276,11 +318,6 @@ final class LedQueue {
 
     String problem() {
         return deadLetters.problem().isEmpty() ? selector.problem() : deadLetters.problem();
-    }
-
-    private void charge(long bytes) {
-        host.shared().memory().state.add(bytes - chargedBytes);
-        chargedBytes = bytes;
     }
 
     /** No round runs until there is space, and the queues of other partitions need the memory meanwhile. */
@@ -305,6 +342,6 @@ final class LedQueue {
         watches.wakeAll();
         selector.cache().close();
         deadLetters.close();
-        charge(0);
+        share.setHeldBytes(0);
     }
 }

@@ -14,9 +14,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Decides what acknowledgements, time and deletions do to a queue's records. Does no I/O. */
@@ -57,13 +58,14 @@ final class QueueDecider {
             } else if (range.phase() instanceof RecordRange.Lock lock) {
                 // A Kafka client discards its acknowledgements along with its share session.
                 boolean isOrphaned = lock.holder() != 0 && !working.policy().isKeyOrdered();
-                working.schedule(range, isOrphaned ? 0 : lockDeadline());
+                // The response or the acknowledgement may have been lost with the previous leader.
+                working.schedule(range.in(lock.withProvisional(true)), isOrphaned ? 0 : deadline(lock));
             }
         }
     }
 
-    private long lockDeadline() {
-        return clock.inMs(working.policy().lockMs());
+    private long deadline(RecordRange.Lock lock) {
+        return clock.inMs(lock.durationMs());
     }
 
     private static long hash(String holder) {
@@ -71,31 +73,58 @@ final class QueueDecider {
         return holder.isEmpty() ? 0 : IndexedBatch.hash(bytes, 0, bytes.length);
     }
 
-    RecordRange.Lock newLock(String holder) {
-        return new RecordRange.Lock(++lastAcquisitionId, hash(holder));
+    RecordRange.Lock newLock(ShareRequest.Caller caller) {
+        QueuePolicy policy = working.policy();
+        return new RecordRange.Lock(
+                ++lastAcquisitionId,
+                hash(caller.holder()),
+                policy.lockMs(),
+                caller.isConcurrent(),
+                false,
+                policy.isKeyOrdered());
+    }
+
+    /** Returns the count that the next delivery of available records has. */
+    int nextDeliveryCount(RecordRange range) {
+        return repeatsLastDelivery(range)
+                ? range.deliveryCount()
+                : Math.min(range.deliveryCount(), Integer.MAX_VALUE - 2) + 1;
+    }
+
+    private boolean repeatsLastDelivery(RecordRange range) {
+        RecordRange.Lock lock = range.lastLock();
+        return lock != null
+                && lock.isProvisional()
+                && range.deliveryCount() >= working.policy().deliveryLimit();
     }
 
     AcquiredRange acquire(RecordRange range, RecordRange.Lock lock) {
-        int count = Math.min(range.deliveryCount(), Integer.MAX_VALUE - 2) + 1;
-        working.put(range.in(lock).withDeliveryCount(count).until(lockDeadline()));
+        int count = nextDeliveryCount(range);
+        working.put(range.in(range.lastLock() == null ? lock : lock.afterExpiry())
+                .withDeliveryCount(count)
+                .until(deadline(lock)));
         return new AcquiredRange(range.firstOffset(), range.endOffset() - 1, count, lock.acquisitionId());
     }
 
     /** Starts the locks again, so that a slow commit does not shorten them. */
     void onDelivered(List<AcquiredRange> acquired) {
-        long deadlineNanos = lockDeadline();
-        forEachHeld(acquired, range -> working.schedule(range, deadlineNanos));
+        forEachHeld(acquired, (range, lock) -> working.schedule(range, deadline(lock)));
     }
 
     void undo(List<AcquiredRange> acquired) {
-        forEachHeld(acquired, range -> working.put(range.in(AVAILABLE).withDeliveryCount(range.deliveryCount() - 1)));
+        forEachHeld(acquired, this::giveBack);
     }
 
-    private void forEachHeld(List<AcquiredRange> acquired, Consumer<RecordRange> action) {
+    private void giveBack(RecordRange range, RecordRange.Lock lock) {
+        working.put(range.in(lock.followsExpiry() ? RecordRange.Available.INTERRUPTED : AVAILABLE)
+                .withDeliveryCount(range.deliveryCount() - 1));
+    }
+
+    private void forEachHeld(List<AcquiredRange> acquired, BiConsumer<RecordRange, RecordRange.Lock> action) {
         for (AcquiredRange part : acquired) {
             for (RecordRange range : state.between(part.firstOffset(), part.lastOffset() + 1)) {
                 if (range.phase() instanceof RecordRange.Lock lock && lock.acquisitionId() == part.acquisitionId()) {
-                    action.accept(range);
+                    action.accept(range, lock);
                 }
             }
         }
@@ -128,7 +157,7 @@ final class QueueDecider {
         List<RecordRange> ranges = state.between(ack.firstOffset(), endOffset);
         QueueChange.Remember memory =
                 new QueueChange.Remember(ack.firstOffset(), endOffset, ack.acquisitionId(), code(ack.type()));
-        boolean isRemembered = ack.acquisitionId() != ShareAck.BY_HOLDER && ack.type() != ShareAck.Type.RENEW;
+        boolean isRemembered = ack.acquisitionId() != ShareAck.BY_HOLDER && !ack.type().keepsLock();
         long offset = ack.firstOffset();
         for (RecordRange range : ranges) {
             if (range.firstOffset() == offset && holds(holder, ack, range)) {
@@ -139,11 +168,14 @@ final class QueueDecider {
             return isRemembered && state.remembers(memory) ? null : stale(offset);
         }
         for (RecordRange range : ranges) {
+            RecordRange.Lock lock = Objects.requireNonNull(range.lastLock());
             switch (ack.type()) {
                 case ACCEPT -> working.finish(range, RecordOutcome.ACCEPTED);
                 case RELEASE -> release(range, ack);
                 case REJECT -> deadLetter(range, ack.reason().isEmpty() ? "rejected by the consumer" : ack.reason());
-                case RENEW -> working.schedule(range, lockDeadline());
+                case RENEW -> renew(range, lock);
+                case RETURN -> giveBack(range, lock);
+                case START -> renew(range, lock.withProvisional(false));
             }
         }
         if (isRemembered) {
@@ -152,18 +184,31 @@ final class QueueDecider {
         return null;
     }
 
+    /** Never shortens the lock, since its holder may not get the response. */
+    private void renew(RecordRange range, RecordRange.Lock lock) {
+        int lockMs = working.policy().lockMs();
+        RecordRange.Lock renewed = lock.lastingAtLeast(lockMs);
+        long deadlineNanos = Math.max(range.deadlineNanos(), clock.inMs(lockMs));
+        if (renewed.equals(range.phase())) {
+            working.schedule(range, deadlineNanos);
+        } else {
+            working.put(range.in(renewed).until(deadlineNanos));
+        }
+    }
+
     private static int code(ShareAck.Type type) {
         return switch (type) {
             case ACCEPT -> 1;
             case RELEASE -> 2;
             case REJECT -> 3;
-            case RENEW -> 4;
+            case RETURN -> 4;
+            case RENEW, START -> 0;
         };
     }
 
     private static boolean holds(long holder, ShareAck ack, RecordRange range) {
         RecordRange.Lock lock = range.lastLock();
-        if (lock == null || (ack.type() == ShareAck.Type.RENEW && range.status() != RecordStatus.ACQUIRED)) {
+        if (lock == null || lock.acquisitionId() == 0 || (ack.type().keepsLock() && range.status() != RecordStatus.ACQUIRED)) {
             return false;
         }
         return ack.acquisitionId() == ShareAck.BY_HOLDER
@@ -201,7 +246,7 @@ final class QueueDecider {
     }
 
     private void retry(RecordRange next, String reason) {
-        if (next.deliveryCount() < working.policy().deliveryLimit()) {
+        if (next.deliveryCount() < working.policy().deliveryLimit() || repeatsLastDelivery(next)) {
             working.put(next);
         } else {
             deadLetter(next, reason.isEmpty() ? "reached share.delivery.count.limit" : reason);
@@ -209,7 +254,10 @@ final class QueueDecider {
     }
 
     private void deadLetter(RecordRange range, String cause) {
-        ByteBuffer cut = ByteBuffer.allocate(state.causeChars() < MAX_CAUSE_CHARS ? CAUSE_BYTES : SHORT_CAUSE_BYTES);
+        boolean isShort = cause.length() <= SHORT_CAUSE_BYTES / 4
+                || state.causeChars() >= MAX_CAUSE_CHARS
+                || working.chargedShare().isExceeded();
+        ByteBuffer cut = ByteBuffer.allocate(isShort ? SHORT_CAUSE_BYTES : CAUSE_BYTES);
         // The encoder stops before the first character that does not fit.
         StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(cause), cut, true);
         working.put(range.in(

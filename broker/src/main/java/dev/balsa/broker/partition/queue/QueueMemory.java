@@ -12,6 +12,8 @@ public final class QueueMemory {
 
     /** Unfinished records, on leaders and followers. */
     final Budget state;
+
+    final StateShares shares;
     /** Batches that await their delivery, and dead letters in flight. */
     final Budget records;
     /** The same above {@link #MAX_REGULAR_BYTES} each, so that they cannot starve the others. */
@@ -19,6 +21,7 @@ public final class QueueMemory {
 
     public QueueMemory(HeapBudget heap) {
         this.state = new Budget(heap.account(HeapUse.QUEUE_STATE), Long.MAX_VALUE);
+        this.shares = new StateShares(state);
         this.records = new Budget(heap.account(HeapUse.QUEUE_RECORDS), Long.MAX_VALUE);
         // The rest of that row is for the one batch that may exceed this.
         this.largeRecords = new Budget(heap.account(HeapUse.QUEUE_LARGE_RECORDS), records.account.maxBytes());

@@ -23,6 +23,15 @@ public record QueuePolicy(
         long backoffMs,
         long maxBackoffMs,
         String deadLetterTopic) {
+    /**
+     * Returns how many records may be delivered together with one that has this delivery count, itself included. A
+     * consumer often fails all records of a response because of one, so each of the last deliveries has an eighth of
+     * the records of the one before, and the last has one.
+     */
+    long maxRecordsWith(int deliveryCount) {
+        return deliveryCount == 1 ? Integer.MAX_VALUE : 1L << (3 * Math.clamp(deliveryLimit - deliveryCount, 0, 10));
+    }
+
     long backoffAfter(int deliveryCount) {
         return (long) Math.min((double) maxBackoffMs, Math.scalb((double) backoffMs, deliveryCount - 1));
     }

@@ -11,16 +11,21 @@ import org.jspecify.annotations.Nullable;
 /** Finds the records that a queue delivers next, lowest offset first. Event loop only. */
 final class RecordSelector {
     static final int MAX_UNFINISHED = 10_000;
-    /** Lets every queue make progress while the broker's budget is exhausted. */
-    private static final int MIN_UNFINISHED = 16;
+    /** Lets a queue make progress beyond its share of the memory. */
+    static final int MIN_RECORDS = 16;
 
     /** Consecutive deliverable records of one batch. */
-    record Run(RecordRange range, BatchCache.Span span) {}
+    record Run(RecordRange range, BatchCache.Span span) {
+        Run first(long count) {
+            return new Run(range.clip(0, range.firstOffset() + count), span);
+        }
+    }
 
     private final QueueHost host;
     private final WorkingState working;
     private final QueueState state;
     private final BatchCache cache;
+    private boolean isShortOfMemory;
 
     RecordSelector(QueueHost host, WorkingState working, BatchCache cache) {
         this.host = host;
@@ -42,7 +47,33 @@ final class RecordSelector {
     }
 
     private long room() {
-        return (host.shared().memory().state.isExhausted() ? MIN_UNFINISHED : MAX_UNFINISHED) - state.unfinished();
+        return MAX_UNFINISHED - state.unfinished();
+    }
+
+    private long waiting() {
+        return state.count(RecordStatus.DELAYED) + state.count(RecordStatus.DEAD_LETTERING);
+    }
+
+    /** How many records may have their first delivery. Later deliveries have their memory reserved. */
+    private long deliveryRoom() {
+        StateShares.Share share = working.chargedShare();
+        return Math.max(
+                share.roomBytes() / WorkingState.RESERVED_BYTES,
+                minRecords(share) - state.count(RecordStatus.ACQUIRED) - waiting());
+    }
+
+    private long keyRoom(KeyOrder keys) {
+        StateShares.Share share = working.chargedShare();
+        return Math.max(share.readAheadBytes() / KeyOrder.RECORD_BYTES, minRecords(share) - keys.size());
+    }
+
+    private static long minRecords(StateShares.Share share) {
+        return share.isBudgetExhausted() ? 1 : MIN_RECORDS;
+    }
+
+    /** Whether the last search has ended for lack of memory, which other queues may free at any time. */
+    boolean isShortOfMemory() {
+        return isShortOfMemory;
     }
 
     /** Estimates how many records can be acquired now. 0 is exact. */
@@ -63,14 +94,23 @@ final class RecordSelector {
     @Nullable
     Run next(long maxRecords) {
         KeyOrder keys = working.keys();
-        while (freeLocks() > 0 && (keys == null || readKeys(keys))) {
+        isShortOfMemory = false;
+        while (freeLocks() > 0 && (keys == null || keys.unknownLock().isEmpty())) {
             long limit = Math.min(maxRecords, freeLocks());
             RecordRange range = keys == null ? working.firstAvailable() : firstReady(keys, limit);
             if (range == null) {
-                if (!advance()) {
+                boolean hasUnreadKeys = keys != null && state.ceiling(keys.endOffset()) != null;
+                if (!(keys != null && hasUnreadKeys ? readKeys(keys) : advance())) {
                     return null;
                 }
                 continue;
+            }
+            if (range.deliveryCount() == 0) {
+                limit = Math.min(limit, deliveryRoom());
+                if (limit <= 0) {
+                    isShortOfMemory = true;
+                    return null;
+                }
             }
             long offset = range.firstOffset();
             BatchCache.Span span = spanAt(offset, false);
@@ -99,7 +139,7 @@ final class RecordSelector {
     }
 
     private @Nullable RecordRange firstReady(KeyOrder keys, long limit) {
-        if (keys.ready().isEmpty()) {
+        if (keys.ready().isEmpty() || working.hasUnorderedLockFrom(keys.endOffset())) {
             return null;
         }
         long first = keys.ready().first();
@@ -127,27 +167,29 @@ final class RecordSelector {
         return true;
     }
 
-    /** Returns whether the keys of all unfinished records are known. */
+    /** Reads further keys of one batch, as far as the memory allows. Returns whether it has read any. */
     private boolean readKeys(KeyOrder keys) {
-        for (RecordRange range = state.ceiling(keys.endOffset());
-                range != null;
-                range = state.ceiling(keys.endOffset())) {
-            long offset = Math.max(range.firstOffset(), keys.endOffset());
-            BatchCache.Span span = spanAt(offset, true);
-            if (span == null) {
-                return false;
-            }
-            for (; offset < Math.min(range.endOffset(), span.endOffset); offset++) {
-                if (span.skipGap(offset) == offset) {
-                    keys.add(offset, span.index().keyHash(span.index().ceiling(offset)), range.status());
-                } else if (QueueDecider.expiresAtOnce(range)) {
-                    finishDeleted(range.clip(offset, offset + 1));
-                } else {
-                    keys.addDeleted(offset, range.status());
-                }
+        RecordRange range = state.ceiling(keys.endOffset());
+        long room = keyRoom(keys);
+        if (range == null || room <= 0) {
+            isShortOfMemory |= range != null;
+            return false;
+        }
+        long offset = Math.max(range.firstOffset(), keys.endOffset());
+        BatchCache.Span span = spanAt(offset, true);
+        if (span == null) {
+            return false;
+        }
+        for (long end = Math.min(offset + room, Math.min(range.endOffset(), span.endOffset)); offset < end; offset++) {
+            if (span.skipGap(offset) == offset) {
+                keys.add(offset, span.index().keyHash(span.index().ceiling(offset)), range.status());
+            } else if (QueueDecider.expiresAtOnce(range)) {
+                finishDeleted(range.clip(offset, offset + 1));
+            } else {
+                keys.addDeleted(offset, range.status());
             }
         }
-        return keys.unknownLock().isEmpty();
+        return true;
     }
 
     /** Why records cannot be delivered, or an empty string. */
@@ -157,17 +199,20 @@ final class RecordSelector {
             return "the locked record at offset " + keys.unknownLock().getAsLong()
                     + " was deleted, so its key is unknown; deliveries resume when it is acknowledged or its lock expires";
         }
+        long blocked = keys == null ? 0 : keys.blocked();
+        String hottestKey = keys == null || blocked == 0 ? "" : ", of which " + keys.describeHottestKey();
+        // A share that is full of locked records only slows the consumers down.
+        if (isShortOfMemory && waiting() + blocked > state.count(RecordStatus.ACQUIRED)) {
+            return "later records wait, because the queue's share of the broker's memory is used up by unfinished records"
+                    + hottestKey + "; finish them, delete unused queues or give the broker a larger heap";
+        }
         boolean hasReady = keys == null
                 ? working.firstAvailable() != null
                 : !keys.ready().isEmpty() || state.ceiling(keys.endOffset()) != null;
         if (hasReady || room() > 0 || freeLocks() <= 0 || state.nextOffset() >= endOffset()) {
             return cache.problem();
         }
-        if (state.unfinished() < MAX_UNFINISHED) {
-            return "the broker's memory for unfinished records is used up; finish records, delete unused queues or give it a larger heap";
-        }
-        return "later records wait, because " + MAX_UNFINISHED + " are unfinished"
-                + (keys == null || keys.blocked() == 0 ? "" : ", of which " + keys.describeHottestKey())
+        return "later records wait, because " + MAX_UNFINISHED + " are unfinished" + hottestKey
                 + "; accept or reject them, or shorten their delays";
     }
 }

@@ -18,7 +18,15 @@ public record ShareAck(long firstOffset, long lastOffset, long acquisitionId, Ty
         ACCEPT,
         RELEASE,
         REJECT,
-        RENEW
+        RENEW,
+        /** Gives the records back without counting their delivery. */
+        RETURN,
+        /** Renews the lock, and makes its expiry count as a failure of the records. */
+        START;
+
+        boolean keepsLock() {
+            return this == RENEW || this == START;
+        }
     }
 
     boolean continues(ShareAck previous) {

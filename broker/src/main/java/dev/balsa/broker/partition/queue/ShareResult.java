@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param ackFailures by position in the request; the other acknowledgements succeeded
  * @param acquired in offset order; each offset has a record in {@code batches}
  * @param batches in offset order, with exactly the acquired records; on the heap, and not to be modified
+ * @param attempt whether the one acquired record has its last delivery
  * @param acquireFailure why nothing was acquired, if a read failed or a budget is exhausted
  * @param lockMs for how long acquired and renewed records are locked
  */
@@ -19,6 +20,15 @@ public record ShareResult(
         Map<Integer, Failure> ackFailures,
         List<AcquiredRange> acquired,
         List<ByteBuffer> batches,
+        Attempt attempt,
         @Nullable Failure acquireFailure,
         int lockMs,
-        int leaderEpoch) {}
+        int leaderEpoch) {
+    public enum Attempt {
+        /** No record is given up if this delivery fails. */
+        NOT_LAST,
+        LAST,
+        /** The lock of the previous delivery expired, so the record may be one that crashes its consumer. */
+        LAST_AFTER_EXPIRY
+    }
+}

@@ -4,6 +4,7 @@ import dev.balsa.broker.partition.queuestate.QueueChange;
 import dev.balsa.broker.partition.queuestate.QueueState;
 import dev.balsa.broker.partition.queuestate.RecordOutcome;
 import dev.balsa.broker.partition.queuestate.RecordRange;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -22,6 +23,18 @@ final class WorkingState {
             Comparator.comparingLong(RecordRange::deadlineNanos).thenComparing(BY_OFFSET);
     private static final int MAX_DEFERRED = 100;
 
+    /**
+     * An acknowledgement cannot be rejected for lack of memory. So each delivered record reserves what it takes as a
+     * range of its own with a short cause, in this copy and in the committed state.
+     */
+    static final int RESERVED_BYTES = 512;
+
+    /** The leader's objects for a queue without records. */
+    private static final int EMPTY_BYTES = 1_500;
+
+    /** About what a change takes in an entry, without a cause. */
+    private static final int CHANGE_BYTES = 16;
+
     private final NavigableSet<RecordRange> available = new TreeSet<>(BY_OFFSET);
     private final NavigableSet<RecordRange> timed = new TreeSet<>(BY_DEADLINE);
     private final NavigableSet<RecordRange> deadLettering = new TreeSet<>(BY_DEADLINE);
@@ -29,9 +42,18 @@ final class WorkingState {
     private List<QueueChange> changes = new ArrayList<>();
     private QueuePolicy policy;
     private @Nullable KeyOrder keys;
+    private final StateShares.Share share;
     private boolean mustCommit;
+    private long changedBytes;
 
-    WorkingState(@Nullable QueueState committed, QueuePolicy policy) {
+    /** The delivered records that share a range with an earlier one. */
+    private long reservedRecords;
+
+    /** No lock that was granted without key order ends after this offset. */
+    private long unorderedEndOffset;
+
+    WorkingState(@Nullable QueueState committed, QueuePolicy policy, StateShares.Share share) {
+        this.share = share;
         this.policy = policy;
         this.state = (committed == null ? new QueueState(0) : committed).copy(this::index);
         if (committed == null) {
@@ -50,6 +72,9 @@ final class WorkingState {
             index.add(range);
         } else {
             index.remove(range);
+        }
+        if (range.deliveryCount() > 0) {
+            reservedRecords += (isAdded ? 1 : -1) * (range.size() - 1);
         }
     }
 
@@ -70,8 +95,22 @@ final class WorkingState {
         }
     }
 
-    private void forgetKeys() {
+    /** Frees the keys, which are read again as they are needed. */
+    void forgetKeys() {
         keys = policy.isKeyOrdered() ? new KeyOrder() : null;
+        unorderedEndOffset = Long.MAX_VALUE;
+    }
+
+    /** Whether a record from this offset on was locked before key order was turned on, so that its key matters. */
+    boolean hasUnorderedLockFrom(long offset) {
+        if (unorderedEndOffset > offset) {
+            unorderedEndOffset = timed.stream()
+                    .filter(range -> range.phase() instanceof RecordRange.Lock lock && !lock.isKeyOrdered())
+                    .mapToLong(RecordRange::endOffset)
+                    .max()
+                    .orElse(0);
+        }
+        return unorderedEndOffset > offset;
     }
 
     /** Null without key order. */
@@ -119,6 +158,11 @@ final class WorkingState {
     void defer(QueueChange change) {
         state.apply(change);
         changes.add(change);
+        changedBytes += CHANGE_BYTES;
+        if (change instanceof QueueChange.Put(RecordRange range)
+                && range.phase() instanceof RecordRange.DeadLettering(String cause)) {
+            changedBytes += cause.getBytes(StandardCharsets.UTF_8).length;
+        }
         if (keys != null) {
             switch (change) {
                 case QueueChange.Put(RecordRange range) ->
@@ -141,7 +185,17 @@ final class WorkingState {
         return taken;
     }
 
-    long heapBytes() {
-        return state.heapBytes() + (keys == null ? 0 : keys.heapBytes());
+    /** Estimates the encoded size of all changes so far. */
+    long changedBytes() {
+        return changedBytes;
+    }
+
+    /** Returns the queue's share of the memory, charged for the present state. */
+    StateShares.Share chargedShare() {
+        share.setHeldBytes(EMPTY_BYTES
+                + state.heapBytes()
+                + RESERVED_BYTES * reservedRecords
+                + (keys == null ? 0 : keys.heapBytes()));
+        return share;
     }
 }

@@ -57,12 +57,26 @@ final class ChangeReader {
     private RecordRange.Phase phase(int tag) {
         return switch (tag) {
             case ChangeWriter.AVAILABLE -> new RecordRange.Available(null);
-            case ChangeWriter.LOCK_EXPIRED -> new RecordRange.Available(new RecordRange.Lock(number(), number()));
-            case ChangeWriter.ACQUIRED -> new RecordRange.Lock(number(), number());
+            case ChangeWriter.LOCK_EXPIRED -> new RecordRange.Available(lock());
+            case ChangeWriter.ACQUIRED -> lock();
             case ChangeWriter.DELAYED -> new RecordRange.Delay(number(), number());
             case ChangeWriter.DEAD_LETTERING -> new RecordRange.DeadLettering(text());
             default -> throw malformed("the unknown change " + tag);
         };
+    }
+
+    private RecordRange.Lock lock() {
+        long acquisitionId = number();
+        long holder = number();
+        int durationMs = upTo(Integer.MAX_VALUE);
+        int flags = upTo(ChangeWriter.PROVISIONAL | ChangeWriter.FOLLOWS_EXPIRY | ChangeWriter.KEY_ORDERED);
+        return new RecordRange.Lock(
+                acquisitionId,
+                holder,
+                durationMs,
+                (flags & ChangeWriter.PROVISIONAL) != 0,
+                (flags & ChangeWriter.FOLLOWS_EXPIRY) != 0,
+                (flags & ChangeWriter.KEY_ORDERED) != 0);
     }
 
     private String text() {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Writes a SHARE payload or a saved row: a version, followed by unsigned varints. */
 final class ChangeWriter {
-    static final int VERSION = 1;
+    static final int VERSION = 2;
 
     static final int RESET = 1;
     static final int AVAILABLE = 2;
@@ -21,6 +21,11 @@ final class ChangeWriter {
     static final int DROP = 11;
     /** Names the queue of the following changes. */
     static final int QUEUE = 12;
+
+    // The flags of a lock.
+    static final int PROVISIONAL = 1;
+    static final int FOLLOWS_EXPIRY = 2;
+    static final int KEY_ORDERED = 4;
 
     static final List<RecordOutcome> OUTCOMES = List.of(RecordOutcome.values());
 
@@ -52,10 +57,10 @@ final class ChangeWriter {
                 if (lock == null) {
                     range(AVAILABLE, range);
                 } else {
-                    range(LOCK_EXPIRED, range, lock.acquisitionId(), lock.holder());
+                    lock(LOCK_EXPIRED, range, lock);
                 }
             }
-            case RecordRange.Lock(long id, long holder) -> range(ACQUIRED, range, id, holder);
+            case RecordRange.Lock lock -> lock(ACQUIRED, range, lock);
             case RecordRange.Delay(long dueMs, long delayMs) -> range(DELAYED, range, dueMs, delayMs);
             case RecordRange.DeadLettering(String cause) -> {
                 byte[] text = cause.getBytes(StandardCharsets.UTF_8);
@@ -65,6 +70,13 @@ final class ChangeWriter {
                 }
             }
         }
+    }
+
+    private void lock(int tag, RecordRange range, RecordRange.Lock lock) {
+        int flags = (lock.isProvisional() ? PROVISIONAL : 0)
+                | (lock.followsExpiry() ? FOLLOWS_EXPIRY : 0)
+                | (lock.isKeyOrdered() ? KEY_ORDERED : 0);
+        range(tag, range, lock.acquisitionId(), lock.holder(), lock.durationMs(), flags);
     }
 
     private void range(int tag, RecordRange range, long... details) {

@@ -16,7 +16,7 @@ public sealed interface QueueChange {
     /**
      * Remembers an acknowledgement, so that repeating it succeeds.
      *
-     * @param type 1 to accept, 2 to release, 3 to reject
+     * @param type 1 to accept, 2 to release, 3 to reject, 4 to return
      */
     record Remember(long firstOffset, long endOffset, long acquisitionId, int type) implements QueueChange {}
 

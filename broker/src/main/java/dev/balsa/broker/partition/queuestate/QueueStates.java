@@ -106,7 +106,7 @@ public final class QueueStates {
         QueueState state = QueueState.decode(row);
         for (RecordRange range : state.ranges()) {
             if (range.lastLock() != null) {
-                state.apply(new QueueChange.Put(range.in(new RecordRange.Available(null))));
+                state.apply(new QueueChange.Put(range.in(RecordRange.Available.INTERRUPTED)));
             }
         }
         state.apply(new QueueChange.Forget(0));

@@ -13,10 +13,40 @@ public record RecordRange(long firstOffset, long endOffset, int deliveryCount, P
     public sealed interface Phase {}
 
     /** @param expired the last lock if it ran out, since its holder may still acknowledge */
-    public record Available(@Nullable Lock expired) implements Phase {}
+    public record Available(@Nullable Lock expired) implements Phase {
+        /** The last delivery ended without a result, and its receipt is no longer valid. */
+        public static final Available INTERRUPTED = new Available(new Lock(0, 0, 0, true, false, false));
+    }
 
-    /** @param holder the hash of a Kafka member's id, or 0 */
-    public record Lock(long acquisitionId, long holder) implements Phase {}
+    /**
+     * @param holder the hash of a Kafka member's id, or 0
+     * @param durationMs the longest duration that the holder was told
+     * @param isProvisional whether an expiry may have another cause than the records, so that it does not end their
+     *     last delivery
+     * @param followsExpiry whether the lock of the previous delivery expired
+     * @param isKeyOrdered whether the records were the first unfinished ones of their keys
+     */
+    public record Lock(
+            long acquisitionId,
+            long holder,
+            int durationMs,
+            boolean isProvisional,
+            boolean followsExpiry,
+            boolean isKeyOrdered)
+            implements Phase {
+        public Lock withProvisional(boolean provisional) {
+            return new Lock(acquisitionId, holder, durationMs, provisional, followsExpiry, isKeyOrdered);
+        }
+
+        public Lock afterExpiry() {
+            return new Lock(acquisitionId, holder, durationMs, isProvisional, true, isKeyOrdered);
+        }
+
+        public Lock lastingAtLeast(int ms) {
+            return new Lock(
+                    acquisitionId, holder, Math.max(durationMs, ms), isProvisional, followsExpiry, isKeyOrdered);
+        }
+    }
 
     /** @param dueMs the cluster time at which the delay ends */
     public record Delay(long dueMs, long delayMs) implements Phase {}

@@ -215,7 +215,7 @@ class DispatcherTest {
 
     @SuppressWarnings("NullAway") // Only real sources use the context.
     private CompletableFuture<ReceiveResponse> receive(boolean waits) {
-        return dispatcher.receive(new Demand(null, 1, 1, waits), waits ? 1 : 0);
+        return dispatcher.receive(new Demand(null, 1, 1, waits, false), waits ? 1 : 0);
     }
 
     private static int origin(CompletableFuture<ReceiveResponse> call) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class SavedQueuesTest {
     private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final QueueChange LOCK =
-            new QueueChange.Put(new RecordRange(0, 10, 1, new RecordRange.Lock(7, 0), 0));
+            new QueueChange.Put(new RecordRange(0, 10, 1, new RecordRange.Lock(7, 0, 30_000, true, false, true), 0));
 
     private final MemoryProducerStates store = new MemoryProducerStates();
     private final CommittedProducers producers = new CommittedProducers(1_000, Saved.NONE, _ -> null);

@@ -155,7 +155,7 @@ final class QueueFixture {
 
     CompletableFuture<ShareResult> start(String holder, int maxRecords, ShareAck... acks) {
         return queues.share(
-                new ShareRequest(ID, holder, List.of(acks), maxRecords, 1 << 20, ShareRequest.Mode.RECORD_LIMIT));
+                new ShareRequest(ID, ShareRequest.Caller.of(holder), List.of(acks), maxRecords, 1 << 20, ShareRequest.Mode.RECORD_LIMIT));
     }
 
     List<Receipt> receive(int maxRecords) {

@@ -145,11 +145,11 @@ class QueueLeaderTest {
         queue.produce("abcd", CompressionType.GZIP);
         queue.produce("abcd", CompressionType.GZIP);
         ShareResult whole = queue.await(
-                queue.queues.share(new ShareRequest(ID, "", List.of(), 1, 1, ShareRequest.Mode.WHOLE_BATCHES)));
+                queue.queues.share(new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.WHOLE_BATCHES)));
         assertEquals(4, receipts(whole).size());
         assertTrue(RecordBatch.of(whole.batches().getFirst()).isCompressed());
         ShareResult cut = queue.await(
-                queue.queues.share(new ShareRequest(ID, "", List.of(), 9, 200, ShareRequest.Mode.UNCOMPRESSED)));
+                queue.queues.share(new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 9, 200, ShareRequest.Mode.UNCOMPRESSED)));
         assertEquals(List.of(4L, 5L), offsets(receipts(cut)));
         assertFalse(RecordBatch.of(cut.batches().getFirst()).isCompressed());
     }
@@ -443,7 +443,7 @@ class QueueLeaderTest {
         QueueMemory memory = replica.queueMemory;
         for (QueuePolicy policy : replica.queues) {
             ShareRequest request =
-                    new ShareRequest(policy.queueId(), "", List.of(), 1, 1, ShareRequest.Mode.RECORD_LIMIT);
+                    new ShareRequest(policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.RECORD_LIMIT);
             if (queue.await(queue.queues.share(request)).acquired().isEmpty()) {
                 queue.advanceMs(1_000);
                 assertEquals(

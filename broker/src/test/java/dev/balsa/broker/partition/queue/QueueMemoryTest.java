@@ -68,7 +68,7 @@ class QueueMemoryTest {
         for (int turn = 0; turn < 16; turn++) {
             var calls = waiting.stream()
                     .map(policy -> queue.queues.share(
-                            new ShareRequest(policy.queueId(), "", List.of(), 1, 1, ShareRequest.Mode.UNCOMPRESSED)))
+                            new ShareRequest(policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.UNCOMPRESSED)))
                     .toList()
                     .iterator();
             waiting.removeIf(_ -> !queue.await(calls.next()).acquired().isEmpty());
