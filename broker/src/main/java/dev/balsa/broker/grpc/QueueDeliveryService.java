@@ -32,7 +32,8 @@ public final class QueueDeliveryService {
                                                 call,
                                                 request.getMaxRecords(),
                                                 request.getMaxBytes(),
-                                                request.getLongPoll(), request.getConcurrent()))
+                                                request.getLongPoll(),
+                                                request.getConcurrent()))
                                 .thenApply(records -> AcquireRecordsResponse.newBuilder()
                                         .setRecords(records)
                                         .build()))

@@ -39,7 +39,7 @@ public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
                 .setMaxRecords(demand.maxRecords())
                 .setMaxBytes(demand.maxBytes())
                 .setLongPoll(demand.isLongPoll())
-.setConcurrent(demand.isConcurrent());
+                .setConcurrent(demand.isConcurrent());
         partition.ifPresent(request::setPartition);
         return channels.fetches()
                 .onBehalfOf(demand.context())

@@ -166,7 +166,7 @@ record ApplicationLayer(
                 partitions,
                 leaders::version,
                 new QueueDeliveryClient(context.identity().clusterId(), control.forwarding),
-quotas,
+                quotas,
                 clock,
                 threads.control(),
                 new FairExecutor(threads.responses()),

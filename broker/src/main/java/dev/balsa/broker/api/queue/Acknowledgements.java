@@ -103,7 +103,8 @@ final class Acknowledgements {
             case ACKNOWLEDGE_TYPE_RETURN -> ShareAck.Type.RETURN;
             case ACKNOWLEDGE_TYPE_START -> ShareAck.Type.START;
             case ACKNOWLEDGE_TYPE_UNSPECIFIED, UNRECOGNIZED ->
-                throw Failures.invalid("the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START")
+                throw Failures.invalid(
+                                "the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START")
                         .toException();
         };
     }
@@ -169,7 +170,9 @@ final class Acknowledgements {
             }
         }
         var share = ShareRequest.acknowledge(
-                queue.id(), StateQuota.of(shared.quotas(), access.context()).caller("", false), items.stream().map(Item::ack).toList());
+                queue.id(),
+                StateQuota.of(shared.quotas(), access.context()).caller("", false),
+                items.stream().map(Item::ack).toList());
         return orFail(
                 items,
                 shared.within(timeoutNanos.getAsLong(), replica.queues().share(share))

@@ -2,9 +2,9 @@ package dev.balsa.broker.api.queue;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;

@@ -104,7 +104,7 @@ final class Dispatcher {
         Failure rejection;
 
         Call(Demand demand, boolean isLongPoll, long startNanos) {
-this.startNanos = startNanos;
+            this.startNanos = startNanos;
             this.demand = demand;
             this.isLongPoll = isLongPoll;
             this.mayWait = isLongPoll;
@@ -346,7 +346,9 @@ this.startNanos = startNanos;
         int waitedMs = (int) TimeUnit.NANOSECONDS.toMillis(nanos);
         return waitedMs == 0 || records.getDeliveriesCount() == 0
                 ? records
-                : records.toBuilder().setWaitedMs(records.getWaitedMs() + waitedMs).build();
+                : records.toBuilder()
+                        .setWaitedMs(records.getWaitedMs() + waitedMs)
+                        .build();
     }
 
     private void suspend(Attempt attempt, Failure failure) {

@@ -39,10 +39,13 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
             return Futures.failed(quota.exceeded());
         }
         var request = new ShareRequest(
-                queueId, quota.caller("", demand.isConcurrent()), List.of(), demand.maxRecords(), demand.maxBytes(), ShareRequest.Mode.UNCOMPRESSED);
-        return replica.queues()
-                .share(request)
-                .thenCompose(result -> respond(result, demand));
+                queueId,
+                quota.caller("", demand.isConcurrent()),
+                List.of(),
+                demand.maxRecords(),
+                demand.maxBytes(),
+                ShareRequest.Mode.UNCOMPRESSED);
+        return replica.queues().share(request).thenCompose(result -> respond(result, demand));
     }
 
     private CompletableFuture<ReceiveResponse> respond(ShareResult result, Demand demand) {
@@ -65,7 +68,8 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
         }
         shared.router().observer().onFetched(replica.partition().topic(), result.batches());
         return CompletableFuture.supplyAsync(
-                () -> decode(result, demand.isConcurrent() && result.attempt() == ShareResult.Attempt.LAST_AFTER_EXPIRY),
+                () -> decode(
+                        result, demand.isConcurrent() && result.attempt() == ShareResult.Attempt.LAST_AFTER_EXPIRY),
                 sizeBytes <= MAX_INLINE_BYTES
                         ? Runnable::run
                         : shared.responses().forConnectionOf(memory));
@@ -95,7 +99,7 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
                             .setPartition(partition)
                             .setRecord(CommonMessages.toWire(record, batch))
                             .setDeliveryCount(range.deliveryCount())
-.setRunAlone(runsAlone));
+                            .setRunAlone(runsAlone));
                 }
             }
         } catch (InvalidBatchException e) {

@@ -43,8 +43,7 @@ public final class QueueApi {
     private final QueueRoutes routes;
     private final InterceptedQueueCalls intercepted;
 
-    public QueueApi(
-            DeliveryDependencies shared, AccessControl accessControl, Interception interception) {
+    public QueueApi(DeliveryDependencies shared, AccessControl accessControl, Interception interception) {
         this.shared = shared;
         this.accessControl = accessControl;
         routes = new QueueRoutes(shared);
@@ -74,12 +73,20 @@ public final class QueueApi {
             StateQuota stateQuota = StateQuota.of(shared.quotas(), context);
             LongSupplier leftNanos = () -> waitNanos - (shared.clock().nanos() - startNanos);
             int maxBytes = request.getMaxBytes() == 0 ? DEFAULT_BYTES : Math.min(request.getMaxBytes(), MAX_BYTES);
-            var demand = new Demand(context, Math.max(1, request.getMaxRecords()), meter.limit(maxBytes), waitMs > 0, request.getConcurrent());
+            var demand = new Demand(
+                    context,
+                    Math.max(1, request.getMaxRecords()),
+                    meter.limit(maxBytes),
+                    waitMs > 0,
+                    request.getConcurrent());
             return shared.resolver()
                     .resolve(context, request.getGroup(), request.getTopic(), request.getStart())
                     .thenCompose(queue -> meter.awaitPaid(leftNanos.getAsLong())
-                            .thenCompose(isPaid -> isPaid ? stateQuota.meter().awaitPaid(leftNanos.getAsLong()) : Futures.<Boolean>failed(overQuota(meter)))
-                            .thenCompose(isPaid -> isPaid ? routes.find(queue.id()) : Futures.failed(stateQuota.exceeded())))
+                            .thenCompose(isPaid -> isPaid
+                                    ? stateQuota.meter().awaitPaid(leftNanos.getAsLong())
+                                    : Futures.<Boolean>failed(overQuota(meter)))
+                            .thenCompose(
+                                    isPaid -> isPaid ? routes.find(queue.id()) : Futures.failed(stateQuota.exceeded())))
                     .thenCompose(route -> {
                         long usedNanos = shared.clock().nanos() - startNanos;
                         var call = route.receive(demand, waitNanos - usedNanos, !request.getNoForward());

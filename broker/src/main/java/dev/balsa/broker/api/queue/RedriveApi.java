@@ -196,7 +196,8 @@ public final class RedriveApi {
         private CompletableFuture<Void> drain(QueuePartition partition, long endOffset) {
             int records = Math.min(DEFAULT_RECORDS, maxRecords - response.getRedriven());
             context.memory().releaseResponses();
-            var demand = new Demand(context, records, QueueApi.DEFAULT_BYTES, /* isLongPoll= */ false);
+            var demand = new Demand(
+                    context, records, QueueApi.DEFAULT_BYTES, /* isLongPoll= */ false, /* isConcurrent= */ false);
             return route.acquire(partition.getPartition(), demand, true)
                     .thenCompose(acquired -> new RedriveStep(shared, queues, context, route, response)
                             .run(acquired.getDeliveriesList(), endOffset, producer))

@@ -286,10 +286,7 @@ final class ShareFetch {
                 ? ShareRequest.Mode.RECORD_LIMIT
                 : ShareRequest.Mode.WHOLE_BATCHES;
         for (Part part : round) {
-            call(
-                    part,
-                    new ShareRequest(
-                            part.target().queueId(), caller, part.unsentAcks, maxRecords, maxBytes, mode));
+            call(part, new ShareRequest(part.target().queueId(), caller, part.unsentAcks, maxRecords, maxBytes, mode));
         }
     }
 
@@ -348,7 +345,9 @@ final class ShareFetch {
                     .forEach(Part::undo);
             acquiredBytes = 0;
         }
-        if (hasLastDelivery || (acquiredBytes > 0 && acquiredBytes + bytes > request.bounds().maxBytes())) {
+        if (hasLastDelivery
+                || (acquiredBytes > 0
+                        && acquiredBytes + bytes > request.bounds().maxBytes())) {
             part.undo();
         } else if (access.context().memory().reserveResponse(bytes)) {
             acquiredBytes += bytes;

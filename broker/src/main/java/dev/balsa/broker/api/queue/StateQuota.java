@@ -1,10 +1,10 @@
 package dev.balsa.broker.api.queue;
 
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.Failures;
 import dev.balsa.broker.partition.queue.ShareRequest;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Quota;

@@ -157,7 +157,8 @@ final class QueueDecider {
         List<RecordRange> ranges = state.between(ack.firstOffset(), endOffset);
         QueueChange.Remember memory =
                 new QueueChange.Remember(ack.firstOffset(), endOffset, ack.acquisitionId(), code(ack.type()));
-        boolean isRemembered = ack.acquisitionId() != ShareAck.BY_HOLDER && !ack.type().keepsLock();
+        boolean isRemembered =
+                ack.acquisitionId() != ShareAck.BY_HOLDER && !ack.type().keepsLock();
         long offset = ack.firstOffset();
         for (RecordRange range : ranges) {
             if (range.firstOffset() == offset && holds(holder, ack, range)) {
@@ -208,7 +209,9 @@ final class QueueDecider {
 
     private static boolean holds(long holder, ShareAck ack, RecordRange range) {
         RecordRange.Lock lock = range.lastLock();
-        if (lock == null || lock.acquisitionId() == 0 || (ack.type().keepsLock() && range.status() != RecordStatus.ACQUIRED)) {
+        if (lock == null
+                || lock.acquisitionId() == 0
+                || (ack.type().keepsLock() && range.status() != RecordStatus.ACQUIRED)) {
             return false;
         }
         return ack.acquisitionId() == ShareAck.BY_HOLDER

@@ -9,8 +9,7 @@ import java.util.function.LongConsumer;
  * @param maxRecords the most to acquire; 0 only acknowledges
  * @param maxBytes limits the returned batches, except the first batch or record
  */
-public record ShareRequest(
-        long queueId, Caller caller, List<ShareAck> acks, int maxRecords, int maxBytes, Mode mode) {
+public record ShareRequest(long queueId, Caller caller, List<ShareAck> acks, int maxRecords, int maxBytes, Mode mode) {
     /**
      * @param holder the Kafka member, or empty if receipts identify the consumer
      * @param principal whose share of the memory the queue uses; empty without authentication

@@ -154,12 +154,26 @@ final class QueueFixture {
     }
 
     CompletableFuture<ShareResult> start(String holder, int maxRecords, ShareAck... acks) {
-        return queues.share(
-                new ShareRequest(ID, ShareRequest.Caller.of(holder), List.of(acks), maxRecords, 1 << 20, ShareRequest.Mode.RECORD_LIMIT));
+        return queues.share(new ShareRequest(
+                ID,
+                ShareRequest.Caller.of(holder),
+                List.of(acks),
+                maxRecords,
+                1 << 20,
+                ShareRequest.Mode.RECORD_LIMIT));
     }
 
     List<Receipt> receive(int maxRecords) {
         return receipts(await(start("", maxRecords)));
+    }
+
+    ShareResult receive(ShareRequest.Caller caller, int maxRecords) {
+        return receive(ID, caller, maxRecords);
+    }
+
+    ShareResult receive(long queueId, ShareRequest.Caller caller, int maxRecords) {
+        return await(queues.share(
+                new ShareRequest(queueId, caller, List.of(), maxRecords, 8 << 20, ShareRequest.Mode.RECORD_LIMIT)));
     }
 
     /** Returns "ok", or the state that makes the receipt stale. */

@@ -144,12 +144,12 @@ class QueueLeaderTest {
     void modesLimitRecordsAndBytes() throws InvalidBatchException {
         queue.produce("abcd", CompressionType.GZIP);
         queue.produce("abcd", CompressionType.GZIP);
-        ShareResult whole = queue.await(
-                queue.queues.share(new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.WHOLE_BATCHES)));
+        ShareResult whole = queue.await(queue.queues.share(
+                new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.WHOLE_BATCHES)));
         assertEquals(4, receipts(whole).size());
         assertTrue(RecordBatch.of(whole.batches().getFirst()).isCompressed());
-        ShareResult cut = queue.await(
-                queue.queues.share(new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 9, 200, ShareRequest.Mode.UNCOMPRESSED)));
+        ShareResult cut = queue.await(queue.queues.share(
+                new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 9, 200, ShareRequest.Mode.UNCOMPRESSED)));
         assertEquals(List.of(4L, 5L), offsets(receipts(cut)));
         assertFalse(RecordBatch.of(cut.batches().getFirst()).isCompressed());
     }
@@ -442,8 +442,8 @@ class QueueLeaderTest {
         queue.produce("a".repeat(1_500));
         QueueMemory memory = replica.queueMemory;
         for (QueuePolicy policy : replica.queues) {
-            ShareRequest request =
-                    new ShareRequest(policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.RECORD_LIMIT);
+            ShareRequest request = new ShareRequest(
+                    policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.RECORD_LIMIT);
             if (queue.await(queue.queues.share(request)).acquired().isEmpty()) {
                 queue.advanceMs(1_000);
                 assertEquals(

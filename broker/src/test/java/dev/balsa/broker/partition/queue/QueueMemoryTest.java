@@ -67,8 +67,13 @@ class QueueMemoryTest {
         List<QueuePolicy> waiting = new ArrayList<>(queue.replica.queues);
         for (int turn = 0; turn < 16; turn++) {
             var calls = waiting.stream()
-                    .map(policy -> queue.queues.share(
-                            new ShareRequest(policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.UNCOMPRESSED)))
+                    .map(policy -> queue.queues.share(new ShareRequest(
+                            policy.queueId(),
+                            ShareRequest.Caller.of(""),
+                            List.of(),
+                            1,
+                            1,
+                            ShareRequest.Mode.UNCOMPRESSED)))
                     .toList()
                     .iterator();
             waiting.removeIf(_ -> !queue.await(calls.next()).acquired().isEmpty());

@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.queue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.partition.queue.QueueFixture.Receipt;
+import dev.balsa.broker.partition.queue.ShareResult.Attempt;
 import dev.balsa.broker.partition.queuestate.QueueState;
 import dev.balsa.broker.partition.queuestate.QueueStates;
 import dev.balsa.broker.partition.queuestate.RecordOutcome;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.Test;
 
 /** Compares a leader with a per-record model under random calls, option changes and failovers. */
 class QueueModelTest {
+    private static final int LIMIT = QueueFixture.ORDERED.deliveryLimit();
+
     @Test
     void leaderAgreesWithTheModel() {
         for (int seed = 0; seed < Integer.getInteger("queue.seeds", 40); seed++) {
@@ -43,6 +46,13 @@ class QueueModelTest {
         long acquisitionId;
         long timerMs;
         long leftMs;
+        boolean isProvisional;
+        boolean hasExpired;
+        boolean followsExpiry;
+
+        int nextCount() {
+            return hasExpired && isProvisional && count >= LIMIT ? count : count + 1;
+        }
 
         void enter(RecordStatus next, long ms) {
             status = next;
@@ -51,7 +61,7 @@ class QueueModelTest {
         }
 
         void retry(long delayMs) {
-            if (count >= QueueFixture.ORDERED.deliveryLimit()) {
+            if (count >= LIMIT && !(hasExpired && isProvisional)) {
                 enter(RecordStatus.DEAD_LETTERING, 0);
                 acquisitionId = 0;
             } else {
@@ -141,14 +151,24 @@ class QueueModelTest {
                     .map(Map.Entry::getKey)
                     .limit(maxRecords)
                     .toList();
-            List<Receipt> received = queue.receive(maxRecords);
+            boolean isConcurrent = random.nextBoolean();
+            ShareResult result = queue.receive(new ShareRequest.Caller("", "", isConcurrent, _ -> {}), maxRecords);
+            List<Receipt> received = QueueFixture.receipts(result);
             // A response may end where a read becomes necessary.
             assertEquals(
                     expected.stream().limit(Math.max(1, received.size())).toList(), QueueFixture.offsets(received));
             for (Receipt receipt : received) {
                 Item item = Objects.requireNonNull(items.get(receipt.offset()));
-                assertEquals(++item.count, receipt.count());
-                redelivered += item.count > 1 ? 1 : 0;
+                assertEquals(item.nextCount(), receipt.count());
+                if (receipt.count() >= LIMIT) {
+                    assertEquals(1, received.size());
+                    assertEquals(item.hasExpired ? Attempt.LAST_AFTER_EXPIRY : Attempt.LAST, result.attempt());
+                }
+                redelivered += receipt.count() > Math.max(1, item.count) ? 1 : 0;
+                item.count = receipt.count();
+                item.isProvisional = isConcurrent;
+                item.followsExpiry = item.hasExpired;
+                item.hasExpired = false;
                 item.acquisitionId = receipt.id();
                 item.enter(RecordStatus.ACQUIRED, QueueFixture.LOCK_MS);
             }
@@ -160,11 +180,11 @@ class QueueModelTest {
                 return;
             }
             Receipt receipt = receipts.remove(random.nextInt(receipts.size()));
-            ShareAck.Type type = ShareAck.Type.values()[random.nextInt(4)];
+            ShareAck.Type type = ShareAck.Type.values()[random.nextInt(ShareAck.Type.values().length)];
             Item item = items.getOrDefault(receipt.offset(), new Item());
             boolean holds = item.acquisitionId == receipt.id()
                     && item.count == receipt.count()
-                    && (type != ShareAck.Type.RENEW || item.status == RecordStatus.ACQUIRED);
+                    && (!type.keepsLock() || item.status == RecordStatus.ACQUIRED);
             assertEquals(holds, queue.ack(receipt, type).equals("ok"));
             if (holds) {
                 switch (type) {
@@ -172,9 +192,18 @@ class QueueModelTest {
                         items.remove(receipt.offset());
                         accepted++;
                     }
-                    case RELEASE -> item.retry(Math.min(300, 100L << (item.count - 1)));
+                    case RELEASE -> {
+                        item.hasExpired = false;
+                        item.retry(Math.min(300, 100L << (item.count - 1)));
+                    }
+                    case RETURN -> {
+                        redelivered -= item.count-- > 1 ? 1 : 0;
+                        item.hasExpired = item.followsExpiry;
+                        item.enter(RecordStatus.AVAILABLE, 0);
+                    }
                     case REJECT -> item.enter(RecordStatus.DEAD_LETTERING, 0);
-                    case RENEW -> {
+                    case RENEW, START -> {
+                        item.isProvisional &= type == ShareAck.Type.RENEW;
                         item.leftMs = item.timerMs;
                         receipts.add(receipt);
                     }
@@ -187,6 +216,7 @@ class QueueModelTest {
             for (Item item : items.values()) {
                 item.leftMs -= ms;
                 if (item.timerMs > 0 && item.leftMs <= 0) {
+                    item.hasExpired = item.status == RecordStatus.ACQUIRED;
                     item.retry(0);
                 }
             }
@@ -202,7 +232,10 @@ class QueueModelTest {
             queue.replica.group.run();
             queue.attempts.clear();
             queue.failOver();
-            items.values().forEach(item -> item.leftMs = item.timerMs);
+            for (Item item : items.values()) {
+                item.leftMs = item.timerMs;
+                item.isProvisional |= item.status == RecordStatus.ACQUIRED;
+            }
         }
 
         private void endDeadLetter() {
