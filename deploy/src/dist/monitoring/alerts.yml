@@ -285,7 +285,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Records of {{ $labels.topic }} were {{ $labels.outcome }} before group {{ $labels.group }} accepted them.'
-          description: 'If dropped, give the group a dead-letter topic. If expired, lengthen the retention, and run `balsa queue describe`.'
+          description: 'If dropped, give the group a dead-letter topic; if it has one, the records were aborted, and share.isolation.level=read_committed skips them. If expired, lengthen the retention, and run `balsa queue describe`.'
 
       - alert: BalsaTransactionOpenTooLong
         expr: balsa_transaction_oldest_open_seconds > 300

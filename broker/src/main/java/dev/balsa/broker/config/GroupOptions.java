@@ -38,7 +38,7 @@ public final class GroupOptions {
             "errors.deadletterqueue.topic.name",
             TEXT,
             "",
-            "Topic for the records that a share group rejects or delivers too often. Setting it needs an existing topic without compaction, and WRITE on it. Without one, such records are dropped and counted.");
+            "Topic for the records that a share group rejects or delivers too often. It must exist, and cannot be compacted. Whoever sets it needs WRITE on it and READ on the topics of the queues, for as long as dead letters are written. Without one, such records are dropped and counted.");
     public static final OptionDefinition SHARE_AUTO_OFFSET_RESET = new OptionDefinition(
             "share.auto.offset.reset",
             new ValueType(Kind.STRING, "latest, earliest or by_duration:DURATION", GroupOptions::checkOffsetReset),

@@ -197,7 +197,7 @@ public enum TopicOption {
             BOOLEAN,
             "false",
             "",
-            NO_EFFECT + "WRITE on a topic allows its use for dead letters.");
+            "Marks a topic with dead letters, to which a broker default of compaction does not apply. It is set when a group chooses the topic, and stays until it is reset. An explicit false prevents that choice.");
 
     /** By name. */
     public static final SortedMap<String, OptionDefinition> ALL =

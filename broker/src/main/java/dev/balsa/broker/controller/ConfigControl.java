@@ -12,11 +12,13 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.config.Suggestion;
 import dev.balsa.common.error.ErrorReason;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,24 +51,47 @@ final class ConfigControl {
         Map<String, String> before = topic == null ? image.configs(scope) : topic.configs();
         SortedMap<String, String> after =
                 apply(image, scope, request.replaces() ? Map.of() : before, request.changes());
-        boolean writes = !request.validateOnly() && !after.equals(before);
-        if (topic == null) {
-            if (scope.type() == ConfigScope.Type.GROUP) {
-                QueueControl.checkDeadLetterTopic(image, scope.name(), after);
-            }
-            if (before.isEmpty() && !after.isEmpty()) {
-                checkNewScope(image, scope);
-            }
-            return new CommandDecision(
-                    writes ? List.of(new MetadataRecord.ConfigsChanged(scope, after)) : List.of(),
-                    new CommandResult.ClusterChanged());
+        return topic == null
+                ? ofGroupOrBrokers(image, request, after)
+                : ofTopic(image, topic, after, request.validateOnly());
+    }
+
+    private static CommandDecision ofGroupOrBrokers(
+            MetadataImage image, ControllerCommand.AlterConfigs request, SortedMap<String, String> after)
+            throws FailureException {
+        ConfigScope scope = request.scope();
+        Map<String, String> before = image.configs(scope);
+        List<MetadataRecord> records = new ArrayList<>();
+        if (scope.type() == ConfigScope.Type.GROUP) {
+            DeadLetterTopics.updateOwner(request, after);
+            records.addAll(DeadLetterTopics.choose(image, scope.name(), after));
         }
+        if (before.isEmpty() && !after.isEmpty()) {
+            checkNewScope(image, scope);
+        }
+        records.add(new MetadataRecord.ConfigsChanged(scope, after));
+        return new CommandDecision(
+                request.validateOnly() || after.equals(before) ? List.of() : records,
+                new CommandResult.ClusterChanged());
+    }
+
+    private static CommandDecision ofTopic(
+            MetadataImage image, TopicImage topic, SortedMap<String, String> requested, boolean validateOnly)
+            throws FailureException {
+        Map<String, String> before = topic.configs();
+        SortedMap<String, String> after = DeadLetterTopics.protect(image, topic.name(), requested);
+        boolean writes = !validateOnly && !after.equals(before);
         checkLags(before, after);
         checkLevels(image, after);
         checkLengths(after, topic.partitions().size());
         String minInSync = TopicOption.MIN_INSYNC_REPLICAS.key();
         if (!Objects.equals(before.get(minInSync), after.get(minInSync))) {
             checkMinInSync(after, topic.replicationFactor());
+            // A reassignment may have changed the size of a partition, and may yet be cancelled.
+            for (PartitionImage partition : topic.partitions()) {
+                checkMinInSync(after, partition.replicas().size());
+                checkMinInSync(after, partition.brokers().size());
+            }
         }
         return new CommandDecision(
                 writes ? List.of(new MetadataRecord.TopicConfigured(topic.id(), after)) : List.of(),
@@ -80,7 +105,7 @@ final class ConfigControl {
                 apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
         checkLags(Map.of(), checked);
         checkLevels(image, checked);
-        return checked;
+        return DeadLetterTopics.protect(image, name, checked);
     }
 
     /** Likewise. The original's defaults become options of the topic, and may conflict with its own. */
@@ -92,7 +117,7 @@ final class ConfigControl {
         SortedMap<String, String> after = apply(image, scope, before, ConfigChange.of(overrides, List.of()));
         checkLags(before, after);
         checkLevels(image, after);
-        return after;
+        return DeadLetterTopics.protect(image, name, after);
     }
 
     /** Ties the heap for the lists of throttled replicas to the number of partitions, which has a budget. */

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.StoreClaim;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A request to the controller. Its arguments are not yet validated. */
 public sealed interface ControllerCommand {
@@ -74,9 +76,19 @@ public sealed interface ControllerCommand {
      *
      * @param replaces resets the options that the changes do not name
      * @param validateOnly check everything, change nothing
+     * @param caller becomes the owner of a dead-letter topic that the changes set; null leaves it without one
      */
-    record AlterConfigs(ConfigScope scope, List<ConfigChange> changes, boolean replaces, boolean validateOnly)
-            implements ControllerCommand {}
+    record AlterConfigs(
+            ConfigScope scope,
+            List<ConfigChange> changes,
+            boolean replaces,
+            boolean validateOnly,
+            @Nullable DeadLetterOwner caller)
+            implements ControllerCommand {
+        public AlterConfigs(ConfigScope scope, List<ConfigChange> changes, boolean replaces, boolean validateOnly) {
+            this(scope, changes, replaces, validateOnly, null);
+        }
+    }
 
     record DeleteTopic(String name) implements ControllerCommand {}
 

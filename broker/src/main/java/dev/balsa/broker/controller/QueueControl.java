@@ -1,7 +1,6 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
@@ -11,16 +10,14 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
-import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Creates and deletes queues, and validates their dead-letter topics. */
+/** Creates and deletes queues. */
 final class QueueControl {
     /** Every node holds them in its heap. */
     static final int MAX_QUEUES = 5_000;
@@ -82,30 +79,6 @@ final class QueueControl {
                             ErrorReason.INVALID_REQUEST,
                             "all queues together may have " + MAX_PARTITIONS + " partitions")
                     .toException();
-        }
-    }
-
-    /** Checks only a new value, so that a deleted topic does not prevent changes of other options. */
-    static void checkDeadLetterTopic(MetadataImage image, String group, Map<String, String> options)
-            throws FailureException {
-        OptionDefinition option = GroupOptions.DEAD_LETTER_TOPIC;
-        String name = options.getOrDefault(option.name(), "");
-        if (name.isEmpty() || name.equals(ShareOptions.text(image, group, option))) {
-            return;
-        }
-        TopicImage topic = image.topic(name);
-        if (topic == null || TopicName.isInternal(name)) {
-            throw ConfigControl.invalid(
-                    option.name() + ": there is no topic " + TopicName.quoted(name) + "; create it first");
-        }
-        if (TopicDefaults.of(image).cleanupPolicy(topic.configs()).compacts()) {
-            throw ConfigControl.invalid(option.name() + ": compaction would remove dead letters from topic "
-                    + TopicName.quoted(name) + "; choose one with cleanup.policy=delete");
-        }
-        QueueImage queue = image.queues().get(group, topic.id());
-        if (queue != null && !queue.isRedrive()) {
-            throw ConfigControl.invalid(option.name() + ": the group consumes topic " + TopicName.quoted(name)
-                    + "; choose another topic, or delete that queue");
         }
     }
 

@@ -36,17 +36,13 @@ final class ReassignmentControl {
         PartitionImage partition = requirePartition(topic, request.partition());
         checkBrokers(image, partition, request.brokers(), request.allowsDownBrokers());
         if (request.brokers().size() != partition.brokers().size()) {
-            switch (request.resizing()) {
-                case FORBIDDEN ->
-                    throw failure(
-                            ErrorReason.INVALID_REPLICATION_FACTOR,
-                            "the partition has " + partition.brokers().size()
-                                    + " replicas; list as many, or allow a change of the replication factor");
-                case PERMANENT ->
-                    ConfigControl.checkMinInSync(
-                            topic.configs(), request.brokers().size());
-                case TEMPORARY -> {}
+            if (request.resizing() == ControllerCommand.Resizing.FORBIDDEN) {
+                throw failure(
+                        ErrorReason.INVALID_REPLICATION_FACTOR,
+                        "the partition has " + partition.brokers().size()
+                                + " replicas; list as many, or allow a change of the replication factor");
             }
+            ConfigControl.checkMinInSync(topic.configs(), request.brokers().size());
         }
         CommandDecision decision = retarget(image, topic, partition, request.brokers(), request.resizing());
         return request.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;

@@ -173,6 +173,8 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             throws FailureException {
         Map<String, String> configs = new TreeMap<>(topic.defaults());
         configs.entrySet().removeIf(option -> option.getValue().equals(defaults.get(option.getKey())));
+        configs.computeIfPresent(
+                TopicOption.CLEANUP_POLICY.key(), (_, policy) -> TopicDefaults.cleanupFor(topic.configs(), policy));
         if (Boolean.parseBoolean(topic.configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()))) {
             // The built-in default does not apply to tiered topics.
             configs.remove(TopicOption.SEGMENT_MS.key(), TopicOption.SEGMENT_MS.defaultText());

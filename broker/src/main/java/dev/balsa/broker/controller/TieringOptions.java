@@ -8,6 +8,7 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -57,7 +58,10 @@ final class TieringOptions {
         }
         if (RELATED.stream().map(TopicOption::key).anyMatch(key -> !Objects.equals(before.get(key), after.get(key)))) {
             TopicDefaults defaults = TopicDefaults.of(image);
-            if (defaults.cleanupPolicy(after).compacts()) {
+            Map<String, String> untiered = new HashMap<>(after);
+            untiered.remove(TopicOption.REMOTE_STORAGE_ENABLE.key());
+            // Tiering exempts a topic from a later default of compaction, but must not end a present one unasked.
+            if (defaults.cleanupPolicy(wasTiered ? after : untiered).compacts()) {
                 throw invalid(
                         "a compacted topic cannot be tiered; set cleanup.policy=delete or remote.storage.enable=false");
             }

@@ -49,6 +49,7 @@ public final class QueueDeliveryService {
                         QueueDeliveryServiceGrpc.getAppendDeadLettersMethod(),
                         (_, request) -> deadLetters
                                 .append(
+                                        new DeadLetterWriter.Origin(request.getGroup(), request.getSourceTopic()),
                                         CommonMessages.partition(request.getTarget()),
                                         ByteStrings.view(request.getBatch()),
                                         request.getAllowanceBytes())

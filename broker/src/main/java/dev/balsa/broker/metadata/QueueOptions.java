@@ -25,7 +25,10 @@ public record QueueOptions(
         int maxBackoffMs,
         String deadLetterTopic) {
 
-    /** A queue on its group's own dead-letter topic has no delivery limit, key order or dead letters. */
+    /**
+     * A queue on its group's own dead-letter topic has no delivery limit, key order or dead letters. One that was
+     * created there reads only committed records, even if its leader has not heard that the topic is in use again.
+     */
     public static QueueOptions of(MetadataImage image, QueueImage queue) {
         Function<OptionDefinition, String> text = option -> ShareOptions.text(image, queue.group(), option);
         ToIntFunction<OptionDefinition> number = option -> ShareOptions.number(image, queue.group(), option);
@@ -38,7 +41,9 @@ public record QueueOptions(
                 readsDeadLetters ? Integer.MAX_VALUE : number.applyAsInt(GroupOptions.SHARE_DELIVERY_LIMIT),
                 number.applyAsInt(GroupOptions.SHARE_MAX_LOCKS),
                 !readsDeadLetters && text.apply(GroupOptions.SHARE_ORDER).equals("key"),
-                text.apply(GroupOptions.SHARE_ISOLATION_LEVEL).equals("read_committed"),
+                readsDeadLetters
+                        || queue.isRedrive()
+                        || text.apply(GroupOptions.SHARE_ISOLATION_LEVEL).equals("read_committed"),
                 Boolean.parseBoolean(text.apply(GroupOptions.SHARE_RENEW_ENABLE)),
                 backoffMs,
                 mode.equals("exponential")

@@ -127,7 +127,21 @@ public final class TopicDefaults {
         boolean rollsSooner = option == TopicOption.SEGMENT_MS
                 && isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)
                 && byDefault.settings().getFirst().source() == OptionSetting.Source.DEFAULT;
-        return configs.getOrDefault(option.key(), rollsSooner ? TIERED_SEGMENT_MS : byDefault.text());
+        String text = option == TopicOption.CLEANUP_POLICY ? cleanupFor(configs, byDefault.text()) : byDefault.text();
+        return configs.getOrDefault(option.key(), rollsSooner ? TIERED_SEGMENT_MS : text);
+    }
+
+    /**
+     * Returns the part of a default {@code cleanup.policy} that applies to a topic. Tiered topics and those with dead
+     * letters must not be compacted, and no controller can reject a default that a broker finds in its file.
+     */
+    public static String cleanupFor(Map<String, String> configs, String byDefault) {
+        boolean isExempt = Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()))
+                || Boolean.parseBoolean(configs.get(TopicOption.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE.key()));
+        if (!isExempt) {
+            return byDefault;
+        }
+        return byDefault.contains("delete") ? "delete" : "";
     }
 
     /** Returns the value of an option that is true or false. */

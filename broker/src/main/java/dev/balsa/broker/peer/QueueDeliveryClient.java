@@ -3,6 +3,7 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.queue.DeadLetterWriter;
 import dev.balsa.broker.api.queue.DeliveryPeers;
 import dev.balsa.broker.api.queue.Demand;
 import dev.balsa.broker.metadata.PartitionId;
@@ -77,12 +78,14 @@ public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
 
     @Override
     public CompletableFuture<?> appendDeadLetters(
-            int brokerId, PartitionId target, ByteBuffer batch, int allowanceBytes) {
+            int brokerId, DeadLetterWriter.Origin origin, PartitionId target, ByteBuffer batch, int allowanceBytes) {
         var request = AppendDeadLettersRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setTarget(CommonMessages.target(target))
                 .setBatch(UnsafeByteOperations.unsafeWrap(batch))
                 .setAllowanceBytes(allowanceBytes)
+                .setGroup(origin.group())
+                .setSourceTopic(origin.topic())
                 .build();
         return channels.requests()
                 .call(brokerId, QueueDeliveryServiceGrpc.getAppendDeadLettersMethod(), request, TIMEOUT_NANOS);

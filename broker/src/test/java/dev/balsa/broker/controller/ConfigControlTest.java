@@ -10,6 +10,9 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,6 +61,23 @@ class ConfigControlTest {
         List<ConfigChange> changes = ConfigChange.of(Map.of("log.retention.ms", "0"), List.of());
         var command = new ControllerCommand.AlterConfigs(ConfigScope.CLUSTER, changes, false, false);
         assertThrows(FailureException.class, () -> ConfigControl.decide(at(9), command));
+    }
+
+    @Test
+    void minInSyncReplicasMustHoldEvenIfAResizingIsCancelled() throws FailureException {
+        UUID id = new UUID(1, 1);
+        List<ReplicaId> three = List.of(new ReplicaId(1, id), new ReplicaId(2, id), new ReplicaId(3, id));
+        MetadataImage growing = new ImageBuilder(at(9))
+                .apply(new MetadataRecord.TopicCreated("t", id, /* replicationFactor= */ 5, new TreeMap<>()))
+                .apply(new MetadataRecord.PartitionCreated(id, new PartitionImage(0, new RaftGroupId(1), three)))
+                .image();
+        ConfigControl.decide(growing, setMinInSync(2));
+        assertThrows(FailureException.class, () -> ConfigControl.decide(growing, setMinInSync(3)));
+    }
+
+    private static ControllerCommand.AlterConfigs setMinInSync(int replicas) {
+        List<ConfigChange> changes = ConfigChange.of(Map.of("min.insync.replicas", "" + replicas), List.of());
+        return new ControllerCommand.AlterConfigs(ConfigScope.topic("t"), changes, false, false);
     }
 
     @Test

@@ -8,15 +8,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.QueueOptions;
+import dev.balsa.broker.metadata.RestoreSource;
+import dev.balsa.broker.metadata.TopicDefaults;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QueueControlTest {
     private static final String DEAD_LETTERS = "errors.deadletterqueue.topic.name";
     private static final String LIMIT = "share.delivery.count.limit";
+    private static final String POLICY = "cleanup.policy";
+    private static final String MARK = "errors.deadletterqueue.group.enable";
     private static final ConfigScope GROUP = ConfigScope.group("g");
 
     private final CommandEvaluator evaluator =
@@ -78,6 +85,99 @@ class QueueControlTest {
     }
 
     @Test
+    void aDeadLetterTopicCannotBeCompactedWhileAGroupNamesIt() throws FailureException {
+        ConfigScope failed = ConfigScope.topic("failed");
+        set(GROUP, DEAD_LETTERS, "failed");
+        assertRejected("cannot be compacted", () -> set(failed, POLICY, "compact,delete"));
+        assertRejected("cannot have", () -> set(failed, MARK, "false"));
+        execute(new ControllerCommand.DeleteTopic("failed"));
+        assertRejected(
+                "cannot be compacted",
+                () -> execute(new ControllerCommand.CreateTopic("failed", 1, 1, Map.of(POLICY, "compact"), false)));
+        createTopic("failed", 1);
+        set(GROUP, DEAD_LETTERS, "");
+        set(failed, POLICY, "compact");
+        assertTrue(compacts("failed"));
+        set(ConfigScope.topic("work"), MARK, "false");
+        assertRejected("reset that option", () -> set(GROUP, DEAD_LETTERS, "work"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cluster", "broker", "file"})
+    void noDefaultCompactsDeadLetters(String source) throws FailureException {
+        ConfigScope failed = ConfigScope.topic("failed");
+        set(failed, POLICY, "delete");
+        set(GROUP, DEAD_LETTERS, "failed");
+        switch (source) {
+            case "cluster" -> set(ConfigScope.CLUSTER, "log." + POLICY, "compact");
+            case "broker" -> set(ConfigScope.broker(1), "log." + POLICY, "compact");
+            default -> register(1, Map.of("log." + POLICY, "compact"));
+        }
+        assertTrue(compacts("work"));
+        assertRejected("compaction", () -> set(ConfigScope.group("other"), DEAD_LETTERS, "work"));
+
+        execute(new ControllerCommand.AlterConfigs(failed, List.of(), /* replaces= */ true, false));
+        assertFalse(compacts("failed"), "without its own policy");
+        execute(new ControllerCommand.DeleteTopic("failed"));
+        createTopic("failed", 1);
+        assertFalse(compacts("failed"), "created again");
+        set(GROUP, DEAD_LETTERS, "");
+        assertFalse(compacts("failed"), "it still has the earlier dead letters");
+        execute(new ControllerCommand.AlterConfigs(failed, List.of(), /* replaces= */ true, false));
+        assertTrue(compacts("failed"));
+    }
+
+    @Test
+    void aRestoreCompactsNoDeadLetters() throws FailureException {
+        execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(
+                List.of(new MetadataRecord.ConfigsChanged(GROUP, new TreeMap<>(Map.of(DEAD_LETTERS, "restored")))))));
+        assertRejected("cannot be compacted", () -> restore("restored", Map.of(POLICY, "compact")));
+        restore("restored", Map.of());
+        assertFalse(compacts("restored"));
+    }
+
+    /** Restores a dead-letter topic of a cluster whose default was compaction. */
+    private void restore(String name, Map<String, String> overrides) throws FailureException {
+        var topic = new RestoreRequest.Topic(
+                name,
+                new UUID(7, 7),
+                1,
+                false,
+                Map.of(MARK, "true"),
+                Map.of(POLICY, "compact"),
+                overrides,
+                List.of(new RestoreSource("key", 1, 1)),
+                List.of());
+        execute(new ControllerCommand.Restore(new RestoreRequest.CreateTopics(List.of(topic), false)));
+    }
+
+    @Test
+    void whoeverSetsTheDeadLetterTopicOwnsIt() throws FailureException {
+        var first = new DeadLetterOwner("User:CN=a b", "::1");
+        var second = new DeadLetterOwner("User:second", "");
+        setAs(first, DEAD_LETTERS, "failed");
+        setAs(second, LIMIT, "3");
+        assertEquals(Optional.of(first), DeadLetterOwner.of(image, "g"));
+        assertRejected("unknown group option", () -> setAs(second, DeadLetterOwner.KEY, " User:admin"));
+        setAs(second, DEAD_LETTERS, "failed");
+        assertEquals(Optional.of(second), DeadLetterOwner.of(image, "g"));
+        execute(new ControllerCommand.AlterConfigs(
+                GROUP, ConfigChange.of(Map.of(), List.of(DEAD_LETTERS, LIMIT)), false, false, first));
+        assertEquals(List.of(), image.configuredGroups());
+    }
+
+    private void setAs(DeadLetterOwner caller, String name, String value) throws FailureException {
+        execute(new ControllerCommand.AlterConfigs(
+                GROUP, ConfigChange.of(Map.of(name, value), List.of()), false, false, caller));
+    }
+
+    private boolean compacts(String topic) {
+        return TopicDefaults.of(image)
+                .cleanupPolicy(Objects.requireNonNull(image.topic(topic)).configs())
+                .compacts();
+    }
+
+    @Test
     void deadLettersAreNeverDeadLetteredAgain() throws FailureException {
         set(GROUP, DEAD_LETTERS, "failed");
         set(GROUP, "share.order", "key");
@@ -86,6 +186,7 @@ class QueueControlTest {
         assertEquals("", options("failed").deadLetterTopic());
         assertEquals(Integer.MAX_VALUE, options("failed").deliveryLimit());
         assertFalse(options("failed").isKeyOrdered());
+        assertTrue(options("failed").readsCommitted());
     }
 
     @Test

@@ -92,6 +92,19 @@ class TieringOptionsTest {
     }
 
     @Test
+    void aLaterDefaultCompactsNoTieredTopic() throws FailureException {
+        run(new ControllerCommand.AlterConfigs(
+                ConfigScope.CLUSTER,
+                ConfigChange.of(Map.of("log.cleanup.policy", "compact,delete"), List.of()),
+                false,
+                false));
+        assertEquals("delete", TopicDefaults.of(image).textOf(TopicOption.CLEANUP_POLICY, TIERED));
+        assertEquals("", TopicDefaults.cleanupFor(TIERED, "compact"));
+        TieringOptions.check(image, TIERED, Map.of("remote.storage.enable", "true", "retention.ms", "5"), true);
+        assertThrows(FailureException.class, () -> TieringOptions.check(image, Map.of(), TIERED, true));
+    }
+
+    @Test
     void aTieredTopicRollsHourlyUnlessBrokersSayOtherwise() {
         assertEquals(3_600_000, TopicDefaults.of(image).valueOf(TopicOption.SEGMENT_MS, TIERED));
         assertEquals(

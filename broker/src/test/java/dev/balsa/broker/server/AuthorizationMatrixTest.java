@@ -55,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Sends every call that the client listener serves to every broker, so that it is served once directly and twice
  * forwarded: without credentials, without any ACL, with every right but a needed one, and with only the needed rights.
+ * {@link IndirectEffectsTest} covers the topics that a request does not name.
  */
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -242,6 +243,12 @@ class AuthorizationMatrixTest {
                     "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing' validate_only: true changes {name: 'errors.deadletterqueue.topic.name' value: ' orders'}",
                     group(ALTER_CONFIGS),
                     topic(WRITE)),
+            rule(
+                    "AlterConfigs",
+                    "type: CONFIG_RESOURCE_TYPE_GROUP name: 'listed' replace: true validate_only: true changes {name: 'errors.deadletterqueue.topic.name' value: 'absent'}",
+                    new Right(ALTER_CONFIGS, ResourceType.GROUP, "listed"),
+                    new Right(WRITE, ResourceType.TOPIC, "absent"),
+                    topic(READ)),
             rule("ListConfigResources", "type: CONFIG_RESOURCE_TYPE_TOPIC", cluster(DESCRIBE_CONFIGS)),
             rule("AlterClientQuota", "quota {entity {client_id: 'unused'}}", cluster(ALTER_CONFIGS)),
             rule("ListClientQuotas", "", cluster(DESCRIBE_CONFIGS)),
@@ -289,6 +296,21 @@ class AuthorizationMatrixTest {
         assertEquals(
                 new TreeSet<>(methods().keySet()),
                 new TreeSet<>(RULES.stream().map(Rule::method).toList()));
+    }
+
+    @Test
+    void everyCallHasAnEffectThatFitsItsRules() throws Exception {
+        assertEquals(new TreeSet<>(methods().keySet()), Effect.OF_CALLS.keySet());
+        for (Rule rule : RULES) {
+            Effect effect = Effect.OF_CALLS.get(rule.method());
+            assertTrue(effect != Effect.ADMINISTRATIVE || rule.rights().contains(cluster(ALTER)), rule::toString);
+            assertTrue(
+                    effect != Effect.DIRECT
+                            || rule.rights().stream()
+                                    .anyMatch(right -> right.operation() == CREATE
+                                            || (right.type() == ResourceType.TOPIC && right.operation() != DESCRIBE)),
+                    rule::toString);
+        }
     }
 
     @TestFactory

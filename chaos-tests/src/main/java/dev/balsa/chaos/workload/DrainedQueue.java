@@ -83,7 +83,7 @@ final class DrainedQueue {
         if (!queue.deadLetterTopic().isEmpty()) {
             var byRecord = QueueAttempt.byRecord(attempts);
             vanished(attempts).stream()
-                    .filter(records::containsKey)
+                    .filter(this::isCommitted)
                     .forEach(position ->
                             wrong.add("lost record: " + position + " is neither accepted nor dead-lettered after "
                                     + byRecord.getOrDefault(position, List.of())));
@@ -128,7 +128,12 @@ final class DrainedQueue {
                 counts.getDeadLettered(),
                 letters.keySet().stream().filter(records::containsKey).count(),
                 letters.size());
-        expect(wrong, "dropped", counts.getDropped(), drops ? kept : 0, drops ? offsets : 0);
+        // With a dead-letter topic, only the records that read_committed no longer returns may be dropped.
+        boolean mayMeetAborted = !queue.readCommitted() || queue.cleanup() == QueueLoad.Cleanup.COMPACTION;
+        long uncommitted =
+                offsets - records.keySet().stream().filter(this::isCommitted).count();
+        long mayBeDropped = mayMeetAborted ? uncommitted : 0;
+        expect(wrong, "dropped", counts.getDropped(), drops ? kept : 0, drops ? offsets : mayBeDropped);
         expect(wrong, "expired", counts.getExpired(), 0, removed);
         expect(wrong, "dropped or expired", discarded, Math.max(vanished.size(), rejected.size()), offsets);
         expect(
@@ -166,6 +171,7 @@ final class DrainedQueue {
                 .filter(again -> again.count() > QueueLoad.DELIVERY_LIMIT)
                 .forEach(again -> wrong.add("delivery count: " + again + " repeats no interrupted delivery"));
         Set<Position> lost = new TreeSet<>(records.keySet());
+        lost.removeIf(position -> !isCommitted(position));
         lost.removeAll(delivered.keySet());
         lost.removeAll(letters.keySet());
         lost.removeAll(positions(
@@ -202,6 +208,12 @@ final class DrainedQueue {
         Set<Position> mayBeRejected =
                 positions(attempts, attempt -> attempt.decision().getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
         letters.forEach((source, copies) -> {
+            // Compaction can remove a record between the two reads of the partition.
+            if (records.containsKey(source)
+                    && !isCommitted(source)
+                    && queue.cleanup() != QueueLoad.Cleanup.COMPACTION) {
+                wrong.add("wrong dead letter: that of " + source + " revives an aborted record");
+            }
             boolean isEarly = !mayBeRejected.contains(source)
                     && Integer.parseInt(header(copies.getFirst(), "delivery.count")) < QueueLoad.DELIVERY_LIMIT;
             if (isEarly || !mayHold(source, copies.getFirst())) {
@@ -209,6 +221,11 @@ final class DrainedQueue {
             }
         });
         return wrong;
+    }
+
+    private boolean isCommitted(Position position) {
+        return records.containsKey(position)
+                && partitions.get(position.partition()).committed().containsKey(position.offset());
     }
 
     private boolean mayHold(Position position, Record record) {

@@ -17,7 +17,10 @@ import dev.balsa.proto.v1.ReceiveResponse;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RedriveQueueResponse;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
+import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
+import dev.balsa.proto.v1.TransactionalProducer;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -179,12 +182,12 @@ class QueueDeliveryTest {
     void refusedDeadLetterWaitsWithoutBlockingOthers() {
         createQueue("sizes", 1, Map.of());
         addDeadLetterTopic("sizes", Map.of("max.message.bytes", "2000"));
-        calls.setOption("TOPIC", "sizes-dead", "cleanup.policy", "compact");
+        call(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'sizes-dead'");
         // Too large; too large only with the added headers; too large only without compression.
         produce("sizes", 0, record(noise(5_000)) + record(noise(1_920)) + record("x".repeat(50_000)));
         reject("sizes", take(1, "sizes", 3), 0);
-        awaitProblem("sizes", "cleanup.policy=delete", 0);
-        calls.setOption("TOPIC", "sizes-dead", "cleanup.policy", "delete");
+        awaitProblem("sizes", "dead-letter topic", 0);
+        cluster.via(1).createTopic("sizes-dead", 1, 3, Map.of("max.message.bytes", "2000"));
         awaitProblem("sizes", "max.message.bytes", 2);
         calls.setOption("TOPIC", "sizes-dead", "max.message.bytes", "10000");
         awaitProblem("sizes", "", 3);
@@ -195,6 +198,85 @@ class QueueDeliveryTest {
                         .map(dead -> dead.getValue().size())
                         .sorted()
                         .toList());
+    }
+
+    @Test
+    void deadLetterWaitsForItsTransactionAndRevivesNoAbortedRecord() {
+        createQueue("txn", 1, Map.of());
+        addDeadLetterTopic("txn", Map.of());
+        var transactions = new TextTransactions(calls);
+        TopicPartition target = TopicPartition.newBuilder().setTopic("txn").build();
+        TransactionalProducer aborted = transactions.init("aborted", "");
+        TransactionalProducer committed = transactions.init("committed", "");
+        transactions.produce(aborted, "aborted", target);
+        transactions.produce(committed, "committed", target);
+        produce("txn", 0, record("plain"));
+
+        reject("txn", take(1, "txn", 3), 1);
+        awaitProblem("txn", "transaction", 1);
+        assertEquals(List.of("plain"), values("txn-dead"));
+
+        int leader = cluster.via(1).leader("txn", 0);
+        cluster.eventually(() -> cluster.via(leader).transferLeadership("txn", 0, leader % 3 + 1));
+        transactions.commit(committed);
+        calls.call(TransactionServiceGrpc.getAbortTransactionMethod(), "transactional_id: 'aborted'");
+        cluster.eventually(() -> assertEquals(0, describe("txn").getCounts().getBacklog()));
+        assertEquals(List.of("plain", "committed"), values("txn-dead"));
+        assertEquals(1, describe("txn").getCounts().getDropped());
+        assertEquals("", describe("txn").getPartitions(0).getProblem());
+    }
+
+    @Test
+    void redriveTakesOnlyCommittedRecordsOfTheDeadLetterTopic() {
+        createQueue("undone", 1, Map.of());
+        addDeadLetterTopic("undone", Map.of());
+        TransactionalProducer producer = new TextTransactions(calls).init("writer", "");
+        calls.untilAccepted(
+                ProduceServiceGrpc.getProduceMethod(),
+                "transactional_id: 'writer' writes {target {topic: 'undone-dead'} records {%s} producer {producer_id: %d producer_epoch: %d}}"
+                        .formatted(
+                                deadLetter("undone", "undone", "0"),
+                                producer.getProducerId(),
+                                producer.getProducerEpoch()));
+        assertEquals(0, redriveAll(1, "undone", "").getRedriven());
+
+        calls.call(TransactionServiceGrpc.getAbortTransactionMethod(), "transactional_id: 'writer'");
+        produce("undone-dead", 0, deadLetter("undone", "undone", "0"));
+        cluster.advance(Duration.ofSeconds(1));
+        assertEquals(1, redriveAll(1, "undone", "").getRedriven());
+        assertEquals(1, read("undone").size());
+    }
+
+    @Test
+    void redriveOverwritesACompactedTopicOnlyOnRequestAndByItsRules() {
+        createQueue("table", 1, Map.of());
+        addDeadLetterTopic("table", Map.of());
+        produce("table", 0, record("old"));
+        reject("table", take(1, "table", 1), 1);
+        produce("table", 0, record("new"));
+        calls.setOption("BROKER", "", "log.cleanup.policy", "compact");
+
+        assertEquals(Set.of("POLICY_VIOLATION"), calls.errors(redrive(1, "table", "")));
+        assertEquals(List.of("old", "new"), values("table"));
+        assertEquals(1, response(redrive(2, "table", "overwrite: true")).getRedriven());
+
+        // The dead-letter topic is exempt from the default, so it takes a record without a key.
+        produce("table-dead", 0, deadLetter("table", "table", "0"));
+        assertEquals(Set.of("INVALID_RECORD"), calls.errors(redrive(1, "table", "overwrite: true")));
+    }
+
+    @Test
+    void deadLettersCountTowardTheProduceQuotaOfTheirOwner() {
+        createQueue("quota", 1, Map.of());
+        addDeadLetterTopic("quota", Map.of());
+        produce("quota", 0, record("x".repeat(20_000)).repeat(2));
+        call(
+                SecurityServiceGrpc.getSetQuotaMethod(),
+                "quota {principal: 'User:ANONYMOUS' produce_bytes_per_second: 1024}");
+        reject("quota", take(1, "quota", 1), 1);
+        assertEquals(Set.of(), acknowledge(1, "quota", "REJECT", take(1, "quota", 1)));
+        awaitProblem("quota", "produce quota", 1);
+        awaitProblem("quota", "", 2);
     }
 
     @Test
@@ -305,6 +387,12 @@ class QueueDeliveryTest {
                 .getData()
                 .getRecords()
                 .getRecordsList();
+    }
+
+    private List<String> values(String topic) {
+        return read(topic).stream()
+                .map(record -> record.getValue().toStringUtf8())
+                .toList();
     }
 
     private Future<ReceiveResponse> receive(int broker, String name, String fields) {

@@ -25,6 +25,11 @@ final class RedriveCommand extends AdminCommand {
     @Option(names = "--max-records", paramLabel = "N", description = "Stop after this many (default: all).")
     private long maxRecords = Long.MAX_VALUE;
 
+    @Option(
+            names = "--overwrite",
+            description = "Also write to compacted topics, where a dead letter replaces newer values of its key.")
+    private boolean overwrite;
+
     private long reportedNanos = System.nanoTime();
 
     @Override
@@ -32,7 +37,7 @@ final class RedriveCommand extends AdminCommand {
         if (maxRecords < 1) {
             throw new CommandFailure(ExitCode.USAGE, "--max-records must be at least 1", "balsa queue redrive --help");
         }
-        var result = admin().queues().redrive(group, maxRecords, this::report);
+        var result = admin().queues().redrive(group, maxRecords, overwrite, this::report);
         String skipped =
                 result.skipped() == 0 ? "" : "; skipped " + result.skipped() + " that are not dead letters of " + group;
         terminal.result(result, summary(result.redriven()) + skipped);

@@ -132,8 +132,17 @@ public final class QueueAdmin {
      * @return the totals. Neither they nor {@code maxRecords} counts a step whose response was lost.
      */
     public Redrive redrive(String group, long maxRecords, LongConsumer onProgress) {
+        return redrive(group, maxRecords, /* overwrite= */ false, onProgress);
+    }
+
+    /**
+     * Like {@link #redrive(String, long, LongConsumer)}, which stops at a dead letter of a compacted topic.
+     *
+     * @param overwrite also sends those back, although they replace newer values of their keys and undo deletions
+     */
+    public Redrive redrive(String group, long maxRecords, boolean overwrite, LongConsumer onProgress) {
         calls.discoverBrokers();
-        var request = RedriveQueueRequest.newBuilder().setGroup(group);
+        var request = RedriveQueueRequest.newBuilder().setGroup(group).setOverwrite(overwrite);
         long total = 0;
         long skipped = 0;
         while (total < maxRecords) {

@@ -17,8 +17,11 @@ import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -135,18 +138,11 @@ public final class ConfigApi {
         ConfigScope scope = scope(request.getType(), request.getName());
         for (ConfigChange change : changes) {
             check(scope, change);
-            if (change.name().equals(GroupOptions.DEAD_LETTER_TOPIC.name())
-                    && change.operation() == ConfigChange.Operation.SET
-                    && !change.value().isBlank()) {
-                // Brokers write the dead letters without further checks.
-                accessControl
-                        .of(context)
-                        .require(
-                                AclOperation.WRITE,
-                                Resource.topic(change.value().strip()));
-            }
         }
         Access access = accessControl.of(context);
+        if (scope.type() == ConfigScope.Type.GROUP) {
+            authorizeDeadLetters(access, scope.name(), changes);
+        }
         var command = new ControllerCommand.Conditional(
                 image -> {
                     if (scope.equals(ConfigScope.CLUSTER)
@@ -154,10 +150,48 @@ public final class ConfigApi {
                         access.require(AclOperation.ALTER, Resource.CLUSTER);
                     }
                 },
-                new ControllerCommand.AlterConfigs(scope, changes, request.getReplace(), request.getValidateOnly()));
+                new ControllerCommand.AlterConfigs(
+                        scope,
+                        changes,
+                        request.getReplace(),
+                        request.getValidateOnly(),
+                        new DeadLetterOwner(context.principal().name(), context.clientHost())));
         return controller
                 .submit(context, command, context.timeoutNanos())
                 .thenCompose(_ -> propagation.await(context.timeoutNanos()));
+    }
+
+    /** Denies what is known now. Queues and ACLs change, so the brokers check again whenever they write. */
+    private void authorizeDeadLetters(Access access, String group, List<ConfigChange> changes) throws FailureException {
+        MetadataImage image = metadata.image();
+        for (ConfigChange change : changes) {
+            if (change.name().equals(GroupOptions.DEAD_LETTER_TOPIC.name())
+                    && change.operation() == ConfigChange.Operation.SET
+                    && !change.value().isBlank()) {
+                String target = change.value().strip();
+                access.require(AclOperation.WRITE, Resource.topic(target));
+                requireSources(access, image, group, target);
+            }
+        }
+        // Short locks and a low delivery limit would send all records to where the caller can read them.
+        String current = ShareOptions.text(image, group, GroupOptions.DEAD_LETTER_TOPIC);
+        if (!current.isEmpty() && access.allows(AclOperation.READ, Resource.topic(current))) {
+            requireSources(access, image, group, current);
+        }
+    }
+
+    private static void requireSources(Access access, MetadataImage image, String group, String deadLetterTopic)
+            throws FailureException {
+        for (QueueImage queue : image.queues().ofGroup(group)) {
+            String source = image.topicOf(queue).name();
+            Failure denial = source.equals(deadLetterTopic)
+                    ? null
+                    : access.denialOfUnnamed(
+                            AclOperation.READ, Resource.topic(source), "a topic of the group's queues");
+            if (denial != null) {
+                throw denial.toException();
+            }
+        }
     }
 
     /** Kafka's AlterConfigs replaces all options, so a tool has to repeat the values that it does not change. */

@@ -71,8 +71,7 @@ final class OptionDescriptions {
         for (int i = 0; i < entries.size(); i++) {
             TopicOption option = TOPIC_OPTIONS.get(i);
             if (topic.configs().containsKey(option.key())
-                    || (option == TopicOption.SEGMENT_MS
-                            && defaults.isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, topic.configs()))) {
+                    || !defaults.textOf(option, topic.configs()).equals(defaults.textOf(option, Map.of()))) {
                 entries.set(i, topicEntry(option, topic.configs(), replicas, defaults));
             }
         }

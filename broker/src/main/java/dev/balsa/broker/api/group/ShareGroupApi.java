@@ -104,7 +104,8 @@ public final class ShareGroupApi {
                     ShareOptions.number(image, group, GroupOptions.SHARE_SESSION_TIMEOUT_MS),
                     ShareOptions.number(image, group, GroupOptions.SHARE_HEARTBEAT_INTERVAL_MS),
                     context.clientId(),
-                    context.clientHost());
+                    context.clientHost(),
+                    context.principal().name());
             return groups.heartbeat(context, heartbeat, 0, sizeBytes)
                     .thenCompose(member -> afterCreation(
                             createQueues(context, group, member), memberEpoch, () -> assignment(group, member)));
@@ -175,7 +176,8 @@ public final class ShareGroupApi {
             access.require(AclOperation.READ, Resource.group(group));
             return router.submitInOrder(
                     context,
-                    new GroupRequest.ShareLeave(group, memberId),
+                    new GroupRequest.ShareLeave(
+                            group, memberId, context.principal().name()),
                     group.length() + memberId.length(),
                     deadlineNanos(context));
         });

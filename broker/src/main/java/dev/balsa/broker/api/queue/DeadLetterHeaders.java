@@ -19,7 +19,7 @@ final class DeadLetterHeaders {
         return List.of(
                 header(TOPIC, letter.source().topic()),
                 header(PARTITION, letter.source().partition()),
-                header(PREFIX + "offset", letter.record().offset()),
+                header(PREFIX + "offset", letter.offset()),
                 header(GROUP, letter.group()),
                 header(PREFIX + "delivery.count", letter.deliveryCount()),
                 header(PREFIX + "message", letter.cause()));

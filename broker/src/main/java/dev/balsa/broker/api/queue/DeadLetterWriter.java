@@ -2,6 +2,8 @@ package dev.balsa.broker.api.queue;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
@@ -20,8 +22,10 @@ import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.queue.DeadLetter;
 import dev.balsa.broker.partition.queue.DeadLetterSink;
+import dev.balsa.broker.security.access.Quota;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.InvalidBatchException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,30 +38,51 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Writes the dead letters of the partitions that this broker leads. Those of one partition go to one partition of the
- * dead-letter topic, so that a redrive keeps their order. Thread-safe and non-blocking.
+ * dead-letter topic, so that a redrive keeps their order. The leaders of both partitions check the rights of the
+ * principal that has set the topic, and the write counts toward its quota. Thread-safe and non-blocking.
  */
 public final class DeadLetterWriter implements DeadLetterSink {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private record Pending(DeadLetter letter, CompletableFuture<Void> written) {}
+    /** As for a Produce request. */
+    private static final long MAX_QUOTA_DEBT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private record Copy(BatchRecord record, int addedBytes, CompletableFuture<Void> written) {}
+    /** The queue whose records a batch of dead letters holds. */
+    public record Origin(String group, String topic) {}
+
+    private record Key(String group, PartitionId source, String topic) {}
+
+    private record Pending(DeadLetter letter, CompletableFuture<Void> written) {
+        int addedBytes() {
+            return (int) RecordPacker.maxBytes(DeadLetterHeaders.of(letter));
+        }
+
+        long maxBytes() {
+            return (long) RecordPacker.FRAMING_BYTES + letter.sizeBytes() + addedBytes();
+        }
+    }
 
     private final DeliveryDependencies shared;
+    private final DeadLetterRights rights;
+    private final Quotas quotas;
     private final ByteBudget budget;
     private final BatchValidator validator;
 
-    /** By dead-letter topic and source partition. Bounded by the callers. */
-    private final Map<PartitionId, List<Pending>> pending = new HashMap<>();
+    /** Bounded by the callers. */
+    private final Map<Key, List<Pending>> pending = new HashMap<>();
 
     /** All dead letters count as one connection. */
     private final ByteBudget.Share share;
 
+    /** Runs one task at a time, which keeps the order and bounds the decoded records to one batch. */
     private final Executor executor;
 
-    public DeadLetterWriter(DeliveryDependencies shared, ClientMemory memory) {
+    public DeadLetterWriter(
+            DeliveryDependencies shared, ClientMemory memory, AccessControl accessControl, Quotas quotas) {
         this.shared = shared;
+        this.quotas = quotas;
         var account = new MemoryAccount(memory, new ClientMemory.Shares());
+        rights = new DeadLetterRights(shared.metadata(), accessControl, account);
         budget = memory.produce();
         share = account.produceShare();
         executor = shared.encoding().forConnectionOf(account);
@@ -66,7 +91,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
 
     @Override
     public CompletableFuture<Void> write(DeadLetter letter) {
-        var key = new PartitionId(letter.topic(), letter.source().partition());
+        var key = new Key(letter.group(), letter.source(), letter.topic());
         CompletableFuture<Void> written = new CompletableFuture<>();
         if (add(key, new Pending(letter, written))) {
             executor.execute(() -> flush(key, take(key)));
@@ -75,29 +100,30 @@ public final class DeadLetterWriter implements DeadLetterSink {
     }
 
     /** Returns whether the letter is the first of its key. */
-    private synchronized boolean add(PartitionId key, Pending letter) {
+    private synchronized boolean add(Key key, Pending letter) {
         List<Pending> letters = pending.computeIfAbsent(key, _ -> new ArrayList<>());
         letters.add(letter);
         return letters.size() == 1;
     }
 
-    private synchronized List<Pending> take(PartitionId key) {
+    private synchronized List<Pending> take(Key key) {
         return Objects.requireNonNull(pending.remove(key));
     }
 
-    private void flush(PartitionId key, List<Pending> letters) {
+    private void flush(Key key, List<Pending> letters) {
         try {
+            var origin = new Origin(key.group(), key.source().topic());
+            var _ = rights.authorize(origin, key.topic());
             var target = new PartitionId(
-                    key.topic(), key.partition() % shared.router().partitionCount(key.topic()));
+                    key.topic(), key.source().partition() % shared.router().partitionCount(key.topic()));
             RecordPacker packer = shared.packer(target);
-            for (List<Copy> batch :
-                    packer.divide(letters.stream().map(DeadLetterWriter::copy).toList(), Copy::record)) {
-                var _ = send(target, packer, batch).whenComplete((_, thrown) -> {
-                    for (Copy copy : batch) {
+            for (List<Pending> batch : packer.divide(letters, Pending::maxBytes)) {
+                var _ = send(origin, target, packer, batch).whenComplete((_, thrown) -> {
+                    for (Pending letter : batch) {
                         if (thrown == null) {
-                            copy.written().complete(null);
+                            letter.written().complete(null);
                         } else {
-                            copy.written().completeExceptionally(thrown);
+                            letter.written().completeExceptionally(thrown);
                         }
                     }
                 });
@@ -107,33 +133,39 @@ public final class DeadLetterWriter implements DeadLetterSink {
         }
     }
 
-    /** Replaces the reserved headers, so that a producer cannot choose where a redrive sends its record. */
-    private static Copy copy(Pending pending) {
-        BatchRecord original = pending.letter().record();
-        List<BatchRecord.Header> added = DeadLetterHeaders.of(pending.letter());
-        List<BatchRecord.Header> headers = new ArrayList<>(original.headers());
-        headers.removeIf(header -> DeadLetterHeaders.isReserved(header.key()));
-        headers.addAll(added);
-        return new Copy(
-                new BatchRecord(original.offset(), original.timestampMs(), original.key(), original.value(), headers),
-                (int) RecordPacker.maxBytes(added),
-                pending.written());
-    }
-
-    private CompletableFuture<?> send(PartitionId target, RecordPacker packer, List<Copy> copies) {
-        List<BatchRecord> records = copies.stream().map(Copy::record).toList();
-        long sizeBytes = records.stream().mapToLong(RecordPacker::maxBytes).sum();
+    private CompletableFuture<?> send(Origin origin, PartitionId target, RecordPacker packer, List<Pending> letters) {
+        long sizeBytes = letters.stream().mapToLong(Pending::maxBytes).sum();
         if (!budget.tryAcquire(share, sizeBytes)) {
             return Futures.failed(Failures.throttled("this broker has too many batches in flight; wait for them"));
         }
-        int allowanceBytes = copies.getFirst().addedBytes();
-        return Futures.of(() -> packer.encode(records))
+        int allowanceBytes = letters.getFirst().addedBytes();
+        return Futures.of(() -> packer.encode(copies(letters)))
                 .thenCompose(batch -> shared.router().route(target) instanceof PartitionRouter.Target.Remote remote
                         ? shared.peers()
-                                .appendDeadLetters(remote.leader().leaderId(), target, batch, allowanceBytes)
+                                .appendDeadLetters(remote.leader().leaderId(), origin, target, batch, allowanceBytes)
                                 .thenRun(() -> {})
-                        : append(target, batch, allowanceBytes))
+                        : append(origin, target, batch, allowanceBytes))
                 .whenComplete((_, _) -> budget.release(share, sizeBytes));
+    }
+
+    /** Replaces the reserved headers, so that a producer cannot choose where a redrive sends its record. */
+    private static List<BatchRecord> copies(List<Pending> letters) throws FailureException {
+        List<BatchRecord> copies = new ArrayList<>();
+        for (Pending pending : letters) {
+            BatchRecord original;
+            try {
+                original = pending.letter().decode();
+            } catch (InvalidBatchException e) {
+                throw Failure.of(ErrorReason.INVALID_RECORD, "the record cannot be decoded (" + e.getMessage() + ")")
+                        .toException();
+            }
+            List<BatchRecord.Header> headers = new ArrayList<>(original.headers());
+            headers.removeIf(header -> DeadLetterHeaders.isReserved(header.key()));
+            headers.addAll(DeadLetterHeaders.of(pending.letter()));
+            copies.add(new BatchRecord(
+                    original.offset(), original.timestampMs(), original.key(), original.value(), headers));
+        }
+        return copies;
     }
 
     /**
@@ -141,14 +173,22 @@ public final class DeadLetterWriter implements DeadLetterSink {
      *
      * @param allowanceBytes the size of the added headers, which do not count toward {@code max.message.bytes}
      */
-    public CompletableFuture<Void> append(PartitionId target, ByteBuffer batch, int allowanceBytes) {
+    public CompletableFuture<Void> append(Origin origin, PartitionId target, ByteBuffer batch, int allowanceBytes) {
         CompletableFuture<Void> committed = new CompletableFuture<>();
         long deadlineNanos = shared.clock().nanos() + TIMEOUT_NANOS;
         executor.execute(() -> {
             try {
+                Quotas.Meter meter = quotas.meter(rights.authorize(origin, target.topic()), Quota.Direction.PRODUCE);
+                if (meter.delayNanos() > MAX_QUOTA_DEBT_NANOS) {
+                    throw Failures.throttled(
+                                    "the principal that has set it is over its produce quota; wait, or raise it with `balsa quota set`")
+                            .toException();
+                }
                 PartitionReplica replica = shared.router().localLeader(target);
                 ProducePolicy policy = forDeadLetters(replica.producePolicy(), allowanceBytes);
+                int sizeBytes = batch.remaining();
                 CheckedBatch checked = validator.validate(BatchValidator.parse(batch, policy), policy);
+                meter.charge(sizeBytes);
                 replica.produce(new ProduceWrite(
                         checked,
                         Acks.QUORUM,

@@ -24,5 +24,6 @@ public interface DeliveryPeers {
     CompletableFuture<AcknowledgeResponse> acknowledge(
             RequestContext context, int brokerId, AcknowledgeRequest request, long timeoutNanos);
 
-    CompletableFuture<?> appendDeadLetters(int brokerId, PartitionId target, ByteBuffer batch, int allowanceBytes);
+    CompletableFuture<?> appendDeadLetters(
+            int brokerId, DeadLetterWriter.Origin origin, PartitionId target, ByteBuffer batch, int allowanceBytes);
 }

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,16 +26,16 @@ record RecordPacker(BatchLimit limit, long timestampMs) {
     private static final int MAX_SHARED_BYTES = 64 << 10;
 
     /** More than the format adds to a record or a header. */
-    private static final int FRAMING_BYTES = 32;
+    static final int FRAMING_BYTES = 32;
 
     /** Divides the items into those of one batch each, in order. */
-    <T> List<List<T>> divide(List<T> items, Function<T, BatchRecord> recordOf) {
+    <T> List<List<T>> divide(List<T> items, ToLongFunction<T> maxBytesOf) {
         // The other half leaves room for the batch header, and for a topic's codec that expands the records.
         int maxBytes = Math.min(MAX_SHARED_BYTES, limit.maxBytes() / 2);
         List<List<T>> batches = new ArrayList<>();
         long freeBytes = 0;
         for (T item : items) {
-            long sizeBytes = maxBytes(recordOf.apply(item));
+            long sizeBytes = maxBytesOf.applyAsLong(item);
             if (sizeBytes > freeBytes) {
                 batches.add(new ArrayList<>());
                 freeBytes = maxBytes;

@@ -105,6 +105,7 @@ public final class RedriveApi {
         private final Producer producer;
         private final QueueRoute route;
         private final int maxRecords;
+        private final boolean mayOverwrite;
         private final long endNanos;
         private final RedriveQueueResponse.Builder response = RedriveQueueResponse.newBuilder();
 
@@ -113,6 +114,7 @@ public final class RedriveApi {
             this.producer = producer;
             this.route = route;
             maxRecords = request.getMaxRecords() == 0 ? DEFAULT_RECORDS : request.getMaxRecords();
+            mayOverwrite = request.getOverwrite();
             endNanos = shared.clock().nanos() + context.timeoutNanos(2 * PAGE_MS) / 2;
             response.setNextPageToken(request.getPageToken());
         }
@@ -199,7 +201,7 @@ public final class RedriveApi {
             var demand = new Demand(
                     context, records, QueueApi.DEFAULT_BYTES, /* isLongPoll= */ false, /* isConcurrent= */ false);
             return route.acquire(partition.getPartition(), demand, true)
-                    .thenCompose(acquired -> new RedriveStep(shared, queues, context, route, response)
+                    .thenCompose(acquired -> new RedriveStep(shared, queues, context, route, mayOverwrite, response)
                             .run(acquired.getDeliveriesList(), endOffset, producer))
                     .thenCompose(hasAdvanced -> {
                         if (!hasAdvanced && held(partition) > 0) {

@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.AcknowledgeRequest;
@@ -19,11 +20,13 @@ import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RedriveQueueResponse;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,7 @@ final class RedriveStep {
     private final QueueApi queues;
     private final RequestContext context;
     private final QueueRoute route;
+    private final boolean mayOverwrite;
     private final RedriveQueueResponse.Builder counts;
     private final Set<String> finishedReceipts = new LinkedHashSet<>();
     private @Nullable Failure failure;
@@ -43,11 +47,13 @@ final class RedriveStep {
             QueueApi queues,
             RequestContext context,
             QueueRoute route,
+            boolean mayOverwrite,
             RedriveQueueResponse.Builder counts) {
         this.shared = shared;
         this.queues = queues;
         this.context = context;
         this.route = route;
+        this.mayOverwrite = mayOverwrite;
         this.counts = counts;
     }
 
@@ -85,24 +91,39 @@ final class RedriveStep {
                 counts.setSkipped(counts.getSkipped() + 1);
                 continue;
             }
-            // Producers can forge these headers, so the target must be one of the group's queues.
             TopicImage topic = image.topic(name);
-            if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
+            Failure obstacle = obstacle(image, name, topic);
+            if (obstacle != null) {
                 // The error suggests a reset, so the earlier letters must be sent first.
                 if (origins.isEmpty()) {
-                    onRefused(
-                            letter,
-                            Failures.invalid("the group has no queue on topic " + name
-                                    + "; if they belong there, run `balsa queue create`"));
+                    onRefused(letter, obstacle);
                 }
                 break;
             }
             // The topic may have been created again with fewer partitions.
             var origin = new PartitionId(
-                    name, Integer.parseInt(partition) % topic.partitions().size());
+                    name,
+                    Integer.parseInt(partition)
+                            % Objects.requireNonNull(topic).partitions().size());
             origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(letter);
         }
         return origins;
+    }
+
+    private @Nullable Failure obstacle(MetadataImage image, String name, @Nullable TopicImage topic) {
+        // Producers can forge the headers, so the target must be one of the group's queues.
+        if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
+            return Failures.invalid(
+                    "the group has no queue on topic " + name + "; if they belong there, run `balsa queue create`");
+        }
+        RaftGroupId first = topic.partitions().getFirst().group();
+        if (!mayOverwrite && shared.producePolicies().apply(first).cleanup().compacts()) {
+            return Failure.of(
+                    ErrorReason.POLICY_VIOLATION,
+                    "topic " + name + " is compacted, so they would replace newer values of their keys and undo"
+                            + " deletions; allow that with `balsa queue redrive --overwrite`");
+        }
+        return null;
     }
 
     private boolean mayBeSource(String topic) {
@@ -123,7 +144,8 @@ final class RedriveStep {
         List<List<Delivery>> batches = new ArrayList<>();
         for (var origin : origins.entrySet()) {
             RecordPacker packer = shared.packer(origin.getKey());
-            for (List<Delivery> batch : packer.divide(origin.getValue(), RedriveStep::original)) {
+            for (List<Delivery> batch :
+                    packer.divide(origin.getValue(), letter -> RecordPacker.maxBytes(original(letter)))) {
                 batches.add(batch);
                 request.addWritesBuilder()
                         .setTarget(CommonMessages.target(origin.getKey()))

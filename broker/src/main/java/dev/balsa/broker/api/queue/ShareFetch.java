@@ -134,7 +134,7 @@ final class ShareFetch {
         this.request = request;
         this.meter = dependencies.quotas().meter(access.context(), Quota.Direction.FETCH);
         this.stateQuota = StateQuota.of(dependencies.quotas(), access.context());
-        this.caller = stateQuota.caller(request.member(), false);
+        this.caller = stateQuota.caller(turn.session().holder(), false);
         this.startNanos = dependencies.clock().nanos();
     }
 

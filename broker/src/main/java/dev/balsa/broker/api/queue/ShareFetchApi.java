@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Acquires and acknowledges records within a share session (KIP-932), in the partitions that this broker leads. The
- * member id takes the place of receipts. As in Kafka, it need not belong to a member of the group. Thread-safe.
+ * principal and the member id take the place of receipts. As in Kafka, the id need not belong to a member of the group.
+ * Thread-safe.
  */
 public final class ShareFetchApi {
     /** The epoch that opens a session, or starts the member's session again. */
@@ -120,7 +121,7 @@ public final class ShareFetchApi {
         return dependencies.access().serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(request.group()));
             validate(request);
-            ShareSession.Turn turn = sessions.begin(connection, request);
+            ShareSession.Turn turn = sessions.begin(connection, context.principal(), request);
             CompletableFuture<Response> served = dependencies.interception().isEnabled()
                     ? new InterceptedShareFetch(dependencies, access, turn, request).start()
                     : new ShareFetch(dependencies, access, turn, request).start();
@@ -158,7 +159,7 @@ public final class ShareFetchApi {
         for (Partition partition : session.deliveredFrom()) {
             releases.add(Futures.attempt(() -> {
                         var target = SharePartition.find(dependencies, session.group(), partition);
-                        return target.queues().releaseHolder(target.queueId(), session.member(), mayBeWorking);
+                        return target.queues().releaseHolder(target.queueId(), session.holder(), mayBeWorking);
                     })
                     .handle((_, thrown) -> thrown == null));
         }

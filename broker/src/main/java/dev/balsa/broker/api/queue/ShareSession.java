@@ -2,12 +2,14 @@ package dev.balsa.broker.api.queue;
 
 import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
 import dev.balsa.broker.partition.queue.ShareAck;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
+import java.util.UUID;
 
 /** The partitions from which one member fetches at this broker, and what its earlier requests found. Thread-safe. */
 final class ShareSession {
@@ -32,7 +34,7 @@ final class ShareSession {
     }
 
     private final String group;
-    private final String member;
+    private final String holder;
     private final SequencedMap<Partition, Supply> fetched = new LinkedHashMap<>();
 
     /** The estimated unacknowledged records of each partition that has delivered any. */
@@ -41,17 +43,21 @@ final class ShareSession {
     private long turns;
     private OptionalLong lastDeliveryNanos = OptionalLong.empty();
 
-    ShareSession(String group, String member) {
+    ShareSession(String group, String principal, String member) {
         this.group = group;
-        this.member = member;
+        // Locks store a weak hash of the holder, for which a client could otherwise choose a colliding member id.
+        this.holder = UUID.nameUUIDFromBytes(
+                        (member.length() + " " + member + principal).getBytes(StandardCharsets.UTF_8))
+                .toString();
     }
 
     String group() {
         return group;
     }
 
-    String member() {
-        return member;
+    /** Holds the session's records. It differs between principals that present the same member id. */
+    String holder() {
+        return holder;
     }
 
     synchronized Turn begin(ShareFetchApi.Request request) {

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the share sessions of a broker within a memory budget. A session lasts until its client closes it or
- * disconnects, and is never evicted for another. Thread-safe.
+ * disconnects, and is never evicted for another. Each principal has its own member ids. Thread-safe.
  */
 public final class ShareSessions {
     /** The key in {@link Failure#metadata} that is set if the session exists, but the request has a wrong epoch. */
@@ -33,7 +34,7 @@ public final class ShareSessions {
         private final Set<Key> keys = new LinkedHashSet<>();
     }
 
-    private record Key(String group, String member) {}
+    private record Key(String group, String principal, String member) {}
 
     private record Cached(ShareSession session, Connection owner, int nextEpoch, long sizeBytes) {}
 
@@ -52,8 +53,9 @@ public final class ShareSessions {
     }
 
     /** Applies a request to its session. A failure changes nothing. */
-    synchronized ShareSession.Turn begin(Connection connection, ShareFetchApi.Request request) throws FailureException {
-        Key key = new Key(request.group(), request.member());
+    synchronized ShareSession.Turn begin(Connection connection, Principal principal, ShareFetchApi.Request request)
+            throws FailureException {
+        Key key = new Key(request.group(), principal.name(), request.member());
         Cached cached = sessions.get(key);
         if (request.epoch() == ShareFetchApi.OPEN) {
             return open(key, cached, connection, request);
@@ -87,8 +89,9 @@ public final class ShareSessions {
         if (cached == null && usedBytes >= limitBytes) {
             throw reject("this broker has no memory for another share session");
         }
-        Cached previous =
-                cached == null ? new Cached(new ShareSession(key.group(), key.member()), connection, 0, 0) : cached;
+        Cached previous = cached == null
+                ? new Cached(new ShareSession(key.group(), key.principal(), key.member()), connection, 0, 0)
+                : cached;
         ShareSession.Turn turn = update(key, previous, connection, request);
         previous.owner().keys.remove(key);
         connection.keys.add(key);

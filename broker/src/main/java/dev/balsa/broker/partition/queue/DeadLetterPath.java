@@ -5,43 +5,55 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.queuestate.RecordOutcome;
 import dev.balsa.broker.partition.queuestate.RecordRange;
-import dev.balsa.common.compression.Decompressor;
-import dev.balsa.common.record.InvalidBatchException;
-import dev.balsa.common.record.RecordBatch;
-import dev.balsa.common.record.RecordReader;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finishes a queue's dead-lettering records: it writes their copies, or drops them once the controller has confirmed
- * that the group has no dead-letter topic. Records have no deadline while a write is in flight. Event loop only.
+ * that the group has no dead-letter topic. A copy belongs to no transaction, so a transaction's record waits for the
+ * outcome, and is dropped after an abort. Records have no deadline while a write is in flight. Event loop
+ * only.
  */
 final class DeadLetterPath {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterPath.class);
     private static final int MAX_IN_FLIGHT = 64;
-    private static final long MAX_IN_FLIGHT_BYTES = 1 << 20;
+    private static final long MAX_IN_FLIGHT_BYTES = 2 << 20;
     private static final long MIN_RETRY_MS = 200;
     private static final long MAX_RETRY_MS = 5_000;
+    private static final long TRANSACTION_POLL_MS = 500;
+
+    /** The default timeout of a transaction. */
+    private static final long LONG_TRANSACTION_MS = 60_000;
+
+    /** The letters that one round takes from one batch. They keep it in memory even if the cache evicts it. */
+    private record Pinned(BatchCache.Span span, List<CompletableFuture<Void>> writes) {}
+
+    private record AwaitedRecord(long offset, long reportNanos) {}
 
     private final QueueHost host;
     private final WorkingState working;
     private final QueueClock clock;
     private final Runnable wake;
     private final BatchCache cache;
+    /** Has the batches of transactions again, unless they are aborted. */
+    private final BatchCache committed;
     /** The results of attempts, which take effect in the next round. */
     private final ArrayDeque<Runnable> results = new ArrayDeque<>();
     /** The first offsets of failed attempts whose records are still unfinished. */
     private final NavigableSet<Long> failing = new TreeSet<>();
+
+    private @Nullable Pinned pinned;
+    /** The first record that waits for a transaction. */
+    private @Nullable AwaitedRecord awaited;
 
     private String lastError = "";
     private int inFlight;
@@ -55,6 +67,7 @@ final class DeadLetterPath {
         this.clock = clock;
         this.wake = wake;
         this.cache = new BatchCache(host, clock, Isolation.READ_UNCOMMITTED, wake);
+        this.committed = new BatchCache(host, clock, Isolation.READ_COMMITTED, wake);
     }
 
     /** Must come first in a round, when every dead-lettering status is committed. */
@@ -63,6 +76,7 @@ final class DeadLetterPath {
             results.remove().run();
         }
         cache.beginRound();
+        committed.beginRound();
         List<RecordRange> dropped = new ArrayList<>();
         while (isDue()) {
             RecordRange range = Objects.requireNonNull(working.firstDeadLettering());
@@ -76,7 +90,9 @@ final class DeadLetterPath {
         if (!dropped.isEmpty()) {
             drop(dropped);
         }
+        chargePinned();
         cache.endRound();
+        committed.endRound();
     }
 
     boolean isDue() {
@@ -86,13 +102,17 @@ final class DeadLetterPath {
 
     private long attemptNanos() {
         RecordRange first = working.firstDeadLettering();
-        return first == null || cache.hasMissed() || inFlight >= MAX_IN_FLIGHT || inFlightBytes >= MAX_IN_FLIGHT_BYTES
+        return first == null
+                        || cache.hasMissed()
+                        || committed.hasMissed()
+                        || inFlight >= MAX_IN_FLIGHT
+                        || inFlightBytes >= MAX_IN_FLIGHT_BYTES
                 ? QueueClock.NEVER
                 : Math.max(first.deadlineNanos(), pausedUntilNanos);
     }
 
     long deadlineNanos() {
-        return Math.min(attemptNanos(), cache.deadlineNanos());
+        return Math.min(attemptNanos(), Math.min(cache.deadlineNanos(), committed.deadlineNanos()));
     }
 
     private void drop(List<RecordRange> ranges) {
@@ -113,64 +133,120 @@ final class DeadLetterPath {
     }
 
     private void read(RecordRange range) {
-        long offset = range.firstOffset();
-        BatchCache.Span span = cache.get(offset, true);
+        BatchCache.Span span = recordsAt(range, cache, RecordOutcome.LOST);
         if (span == null) {
-            if (cache.hasFailedAt(offset)) {
-                retry(
-                        range.clip(offset, offset + 1),
-                        Objects.requireNonNull(cache.failure()).message());
-            }
-        } else if (span.skipGap(offset) > offset) {
-            RecordRange lost = range.clip(offset, span.skipGap(offset));
-            LOG.warn(
-                    "Offsets {} to {} of {} were deleted before group {} could write their dead letters to {}",
-                    offset,
-                    lost.endOffset() - 1,
-                    host.partition(),
-                    working.policy().group(),
-                    working.policy().deadLetterTopic());
-            finish(lost, RecordOutcome.LOST);
+            return;
+        }
+        RecordRange inBatch = range.clip(range.firstOffset(), span.endOffset);
+        if (!span.batch().isTransactional()) {
+            write(range, span);
+        } else if (range.firstOffset() >= host.reads().endOffset(Isolation.READ_COMMITTED)) {
+            awaitTransaction(inBatch);
         } else {
-            // A copy, so that the letter does not keep the whole batch in memory.
-            BitSet selected = new BitSet();
-            selected.set(span.index().ceiling(offset));
-            write(range.clip(offset, offset + 1), span.index().select(selected));
+            stopAwaiting(inBatch);
+            if (recordsAt(inBatch, committed, RecordOutcome.DROPPED) != null) {
+                write(range, span);
+            }
         }
     }
 
-    private void write(RecordRange range, ByteBuffer batch) {
-        int sizeBytes = batch.remaining();
-        CompletableFuture<Void> written;
-        try (RecordReader reader = RecordBatch.of(batch).records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES)) {
-            QueuePolicy policy = working.policy();
-            written = host.shared()
-                    .deadLetters()
-                    .write(new DeadLetter(
-                            policy.deadLetterTopic(),
-                            policy.group(),
-                            host.partition(),
-                            reader.next(),
-                            range.deliveryCount(),
-                            ((RecordRange.DeadLettering) range.phase()).cause()));
-        } catch (InvalidBatchException | RuntimeException e) {
-            written = CompletableFuture.failedFuture(e);
+    /**
+     * Returns the batch with the first record of the range, or null if it is not ready or does not exist.
+     *
+     * @param ifAbsent how records end that the log has not deleted, but that the read omits
+     */
+    private BatchCache.@Nullable Span recordsAt(RecordRange range, BatchCache from, RecordOutcome ifAbsent) {
+        long offset = range.firstOffset();
+        BatchCache.Span span = from.get(offset, /* needsIndex= */ from == cache);
+        if (span == null) {
+            if (from.hasFailedAt(offset)) {
+                retry(
+                        range.clip(offset, offset + 1),
+                        Objects.requireNonNull(from.failure()).message());
+            }
+            return null;
         }
+        if (span.skipGap(offset) == offset) {
+            return span;
+        }
+        RecordRange absent = range.clip(offset, span.skipGap(offset));
+        RecordOutcome outcome = offset < host.reads().startOffset() ? RecordOutcome.LOST : ifAbsent;
+        if (outcome == RecordOutcome.LOST) {
+            LOG.warn(
+                    "Offsets {} to {} of {} were deleted before group {} could write their dead letters to {}",
+                    offset,
+                    absent.endOffset() - 1,
+                    host.partition(),
+                    working.policy().group(),
+                    working.policy().deadLetterTopic());
+        }
+        finish(absent, outcome);
+        return null;
+    }
+
+    private void awaitTransaction(RecordRange range) {
+        working.schedule(range, clock.inMs(TRANSACTION_POLL_MS));
+        if (awaited == null || range.firstOffset() < awaited.offset()) {
+            awaited = new AwaitedRecord(range.firstOffset(), clock.inMs(LONG_TRANSACTION_MS));
+        }
+    }
+
+    private void stopAwaiting(RecordRange range) {
+        if (awaited != null && awaited.offset() >= range.firstOffset() && awaited.offset() < range.endOffset()) {
+            awaited = null;
+        }
+    }
+
+    /** Hands the first record of the range to the sink, which decodes it on another thread. */
+    private void write(RecordRange records, BatchCache.Span span) {
+        RecordRange range = records.clip(records.firstOffset(), records.firstOffset() + 1);
+        QueuePolicy policy = working.policy();
+        var letter = new DeadLetter(
+                policy.deadLetterTopic(),
+                policy.group(),
+                host.partition(),
+                span.index(),
+                range.firstOffset(),
+                range.deliveryCount(),
+                ((RecordRange.DeadLettering) range.phase()).cause());
+        CompletableFuture<Void> written = host.shared().deadLetters().write(letter);
         working.schedule(range, QueueClock.NEVER);
         inFlight++;
-        inFlightBytes += sizeBytes;
-        host.shared().memory().addRecords(sizeBytes);
-        var _ = written.whenComplete((_, thrown) -> {
-            host.shared().memory().addRecords(-sizeBytes);
-            host.group()
-                    .execute(() -> onResult(() -> {
-                        inFlightBytes -= sizeBytes;
-                        if (thrown == null) {
-                            finish(range, RecordOutcome.DEAD_LETTERED);
-                        } else {
-                            retry(range, messageOf(thrown));
-                        }
-                    }));
+        charge(letter.sizeBytes(), written);
+        if (pinned == null || !pinned.span().equals(span)) {
+            chargePinned();
+            pinned = new Pinned(span, new ArrayList<>());
+        }
+        pinned.writes().add(written);
+        var _ = written.whenComplete((_, thrown) -> host.group()
+                .execute(() -> onResult(() -> {
+                    if (thrown == null) {
+                        finish(range, RecordOutcome.DEAD_LETTERED);
+                    } else {
+                        retry(range, messageOf(thrown));
+                    }
+                })));
+    }
+
+    private void chargePinned() {
+        if (pinned != null) {
+            charge(
+                    pinned.span().batch().sizeBytes() + pinned.span().index().heapBytes(),
+                    CompletableFuture.allOf(pinned.writes().toArray(CompletableFuture<?>[]::new)));
+            pinned = null;
+        }
+    }
+
+    /** The budget is freed on any thread, since a stopped replica runs no tasks. */
+    private void charge(long bytes, CompletableFuture<Void> until) {
+        inFlightBytes += bytes;
+        host.shared().memory().addRecords(bytes);
+        var _ = until.whenComplete((_, _) -> {
+            host.shared().memory().addRecords(-bytes);
+            host.group().execute(() -> {
+                inFlightBytes -= bytes;
+                wake.run();
+            });
         });
     }
 
@@ -188,6 +264,7 @@ final class DeadLetterPath {
 
     private void finish(RecordRange range, RecordOutcome outcome) {
         working.finish(range, outcome);
+        stopAwaiting(range);
         failing.subSet(range.firstOffset(), range.endOffset()).clear();
         retryMs = failing.isEmpty() ? MIN_RETRY_MS : retryMs;
     }
@@ -205,14 +282,23 @@ final class DeadLetterPath {
     }
 
     String problem() {
-        return failing.isEmpty() ? "" : lastError;
+        if (!failing.isEmpty()) {
+            return lastError;
+        }
+        return awaited == null || clock.nanos() < awaited.reportNanos()
+                ? ""
+                : "the record at offset " + awaited.offset()
+                        + " cannot be dead-lettered before its transaction and all earlier ones have ended; see"
+                        + " `balsa transaction list`";
     }
 
     void freeBatches() {
         cache.clear();
+        committed.clear();
     }
 
     void close() {
         cache.close();
+        committed.close();
     }
 }

@@ -64,17 +64,16 @@ public final class TopicPolicies {
                 segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
                 cleanup.compacts() ? compaction(configs, defaults) : null,
-                featureLevel < FeatureLevel.OBJECT_STORAGE ? TieringPolicy.OFF : tiering(configs, defaults, cleanup));
+                featureLevel < FeatureLevel.OBJECT_STORAGE ? TieringPolicy.OFF : tiering(configs, defaults));
     }
 
-    private static TieringPolicy tiering(Map<String, String> configs, TopicDefaults defaults, CleanupPolicy cleanup) {
+    private static TieringPolicy tiering(Map<String, String> configs, TopicDefaults defaults) {
         if (!defaults.isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)) {
             return defaults.isEnabled(TopicOption.REMOTE_LOG_DELETE_ON_DISABLE, configs)
                     ? new TieringPolicy(TieringPolicy.Mode.DELETE)
                     : TieringPolicy.OFF;
         }
-        // The controller rejects compaction, but a broker default can still ask for it.
-        if (cleanup.compacts() || defaults.isEnabled(TopicOption.REMOTE_LOG_COPY_DISABLE, configs)) {
+        if (defaults.isEnabled(TopicOption.REMOTE_LOG_COPY_DISABLE, configs)) {
             return new TieringPolicy(TieringPolicy.Mode.READ_ONLY);
         }
         // With -2, the total retention deletes both copies at once.

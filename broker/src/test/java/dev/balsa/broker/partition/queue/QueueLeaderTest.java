@@ -335,7 +335,7 @@ class QueueLeaderTest {
         queue.attempts.get(1).done().completeExceptionally(new IOException("too large"));
         queue.ack(queue.receive(1).getFirst(), REJECT);
         queue.advanceMs(200);
-        assertEquals(1, queue.attempts.get(2).letter().record().offset());
+        assertEquals(1, queue.attempts.get(2).letter().offset());
         queue.attempts.get(2).done().complete(null);
         queue.settle();
         assertEquals(1, queue.stats().deadLettered());

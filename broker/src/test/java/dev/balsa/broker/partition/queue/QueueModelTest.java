@@ -248,9 +248,7 @@ class QueueModelTest {
             } else {
                 assertEquals(
                         RecordStatus.DEAD_LETTERING,
-                        Objects.requireNonNull(
-                                        items.remove(attempt.letter().record().offset()))
-                                .status);
+                        Objects.requireNonNull(items.remove(attempt.letter().offset())).status);
                 attempt.done().complete(null);
             }
             queue.settle();

@@ -48,6 +48,7 @@ final class GroupValueCodec {
                 .setSessionTimeoutMs(profile.sessionTimeoutMs())
                 .setHeartbeatIntervalMs(profile.heartbeatIntervalMs())
                 .setRebalanceTimeoutMs(profile.rebalanceTimeoutMs())
+                .setSharePrincipal(profile.sharePrincipal())
                 .build();
     }
 
@@ -66,7 +67,8 @@ final class GroupValueCodec {
                 profile.getAssignor(),
                 profile.getSessionTimeoutMs(),
                 profile.getHeartbeatIntervalMs(),
-                profile.getRebalanceTimeoutMs());
+                profile.getRebalanceTimeoutMs(),
+                profile.getSharePrincipal());
     }
 
     static List<StoredPartitions> write(SortedMap<PartitionKey, Long> partitions) {

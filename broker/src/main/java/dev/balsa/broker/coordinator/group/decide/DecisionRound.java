@@ -168,6 +168,7 @@ public final class DecisionRound {
     }
 
     private Decision decide(GroupRequest request) throws FailureException {
+        ShareMembers.checkPrincipal(state, request);
         return switch (request) {
             case GroupRequest.Heartbeat beat -> members.heartbeat(state, beat, catalog, nowMs);
             case GroupRequest.Leave leave -> MemberDecider.leave(state, leave);

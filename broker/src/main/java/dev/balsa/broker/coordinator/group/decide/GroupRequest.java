@@ -35,7 +35,7 @@ public sealed interface GroupRequest {
      * @param assignor not yet validated; empty for unchanged or no preference
      * @param isIncremental whether the client reports its partitions only when they change, and has one heartbeat in
      *     flight, as Kafka clients do. Kafka's rules for names and static members then apply.
-     * @param isShare whether the sender is a share consumer
+     * @param sharePrincipal the principal of a share consumer; empty for any other sender
      */
     record Heartbeat(
             String group,
@@ -52,7 +52,7 @@ public sealed interface GroupRequest {
             String clientId,
             String clientHost,
             boolean isIncremental,
-            boolean isShare)
+            String sharePrincipal)
             implements GroupRequest {
         /** The heartbeat of a member of a consumer group. */
         public Heartbeat(
@@ -85,7 +85,11 @@ public sealed interface GroupRequest {
                     clientId,
                     clientHost,
                     isIncremental,
-                    false);
+                    "");
+        }
+
+        public boolean isShare() {
+            return !sharePrincipal.isEmpty();
         }
 
         /** The heartbeat of a member of a share group, which reports no partitions. */
@@ -97,7 +101,8 @@ public sealed interface GroupRequest {
                 int sessionTimeoutMs,
                 int heartbeatIntervalMs,
                 String clientId,
-                String clientHost) {
+                String clientHost,
+                String principal) {
             return new Heartbeat(
                     group,
                     memberId,
@@ -113,7 +118,7 @@ public sealed interface GroupRequest {
                     clientId,
                     clientHost,
                     true,
-                    true);
+                    principal);
         }
 
         public Heartbeat withSubscription(@Nullable Subscription changed) {
@@ -140,7 +145,7 @@ public sealed interface GroupRequest {
                     clientId,
                     clientHost,
                     isIncremental,
-                    isShare);
+                    sharePrincipal);
         }
     }
 
@@ -295,7 +300,7 @@ public sealed interface GroupRequest {
     }
 
     /** A member leaves a share group. */
-    record ShareLeave(String group, String memberId) implements GroupRequest {}
+    record ShareLeave(String group, String memberId, String principal) implements GroupRequest {}
 
     record RemoveGroup(String group) implements GroupRequest {}
 

@@ -114,7 +114,8 @@ final class HeartbeatValidator {
                     assignor,
                     sessionMs,
                     heartbeatMs,
-                    rebalanceMs);
+                    rebalanceMs,
+                    heartbeat.sharePrincipal());
         }
         return new MemberProfile(
                 before.id(),
@@ -126,7 +127,8 @@ final class HeartbeatValidator {
                 assignor.isEmpty() ? before.assignor() : assignor,
                 sessionMs,
                 heartbeatMs,
-                rebalanceMs);
+                rebalanceMs,
+                before.sharePrincipal());
     }
 
     private int defaultSessionMs(String group, TopicCatalog catalog) {

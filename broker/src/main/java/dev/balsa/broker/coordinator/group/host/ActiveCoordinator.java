@@ -3,6 +3,7 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.decide.DecisionRound;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
+import dev.balsa.broker.coordinator.group.decide.ShareMembers;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
@@ -90,6 +91,9 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
             sessions.tick(dependencies.clock().nanos());
         }
         GroupsState state = runtime.state();
+        if (ShareMembers.isForeign(state, command.request())) {
+            return;
+        }
         switch (command.request()) {
             case GroupRequest.Heartbeat beat ->
                 sessions.onHeartbeat(new MemberKey(beat.group(), beat.memberId()), beat.memberEpoch(), state);

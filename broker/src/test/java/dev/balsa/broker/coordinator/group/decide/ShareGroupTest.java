@@ -22,6 +22,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class ShareGroupTest {
+    private static final String OWNER = "User:owner";
+
     private final FixedTopics topics = new FixedTopics().with("jobs", 3);
     private final TestCoordinator coordinator = new TestCoordinator(topics);
 
@@ -37,7 +39,7 @@ class ShareGroupTest {
                 topics.with("mails", step / 25 + 1);
                 coordinator.handle(new GroupRequest.CheckTopics(GROUP));
             } else if (coordinator.group().member(id) != null && random.nextBoolean()) {
-                coordinator.handle(new GroupRequest.ShareLeave(GROUP, id));
+                coordinator.handle(new GroupRequest.ShareLeave(GROUP, id, OWNER));
             } else {
                 coordinator.handle(random.nextBoolean() ? join(id, "mails") : join(id, "jobs", "mails"));
             }
@@ -84,14 +86,38 @@ class ShareGroupTest {
     void groupGoesWithItsLastMemberWhoseEpochStaysFenced() throws FailureException {
         coordinator.handle(join("a", "jobs"));
         var late =
-                GroupRequest.Heartbeat.share(GROUP, "a", coordinator.member("a").epoch(), null, 1, 1, "", "");
+                GroupRequest.Heartbeat.share(GROUP, "a", coordinator.member("a").epoch(), null, 1, 1, "", "", OWNER);
         coordinator.handle(new GroupRequest.Expire(GROUP, "a", GroupEvent.Cause.SESSION_EXPIRED, new TreeMap<>(), ""));
         assertNull(coordinator.state.group(GROUP));
         assertRejected(ErrorReason.UNKNOWN_MEMBER, late);
         coordinator.handle(join("a", "jobs"));
         assertRejected(ErrorReason.FENCED_MEMBER_EPOCH, late);
-        coordinator.handleAll(List.of(new GroupRequest.ShareLeave(GROUP, "a"), join("b", "jobs")));
+        coordinator.handleAll(List.of(new GroupRequest.ShareLeave(GROUP, "a", OWNER), join("b", "jobs")));
         assertEquals(3, coordinator.assigned("b").size());
+    }
+
+    @Test
+    void onlyItsPrincipalActsAsAMember() throws FailureException {
+        coordinator.handle(join("a", "jobs"));
+        long epoch = coordinator.member("a").epoch();
+        for (long presented : List.of(0L, epoch)) {
+            assertRejected(
+                    ErrorReason.GROUP_AUTHORIZATION_FAILED,
+                    GroupRequest.Heartbeat.share(
+                            GROUP,
+                            "a",
+                            presented,
+                            Subscription.ofTopics(List.of("other")),
+                            45_000,
+                            5_000,
+                            "",
+                            "",
+                            "User:other"));
+        }
+        assertRejected(ErrorReason.GROUP_AUTHORIZATION_FAILED, new GroupRequest.ShareLeave(GROUP, "a", "User:other"));
+        assertRejected(ErrorReason.UNKNOWN_MEMBER, new GroupRequest.RemoveMember(GROUP, "a", "", ""));
+        coordinator.handle(GroupRequest.Heartbeat.share(GROUP, "a", epoch, null, 45_000, 5_000, "", "", OWNER));
+        assertEquals(3, coordinator.assigned("a").size());
     }
 
     @Test
@@ -104,7 +130,7 @@ class ShareGroupTest {
         assertRejected(
                 ErrorReason.UNKNOWN_GROUP,
                 coordinator.commit("a", coordinator.member("a").epoch(), 0, "jobs", 0, 1));
-        coordinator.handle(new GroupRequest.ShareLeave(GROUP, "a"));
+        coordinator.handle(new GroupRequest.ShareLeave(GROUP, "a", OWNER));
         coordinator.handle(coordinator.commit("", 0, 0, "jobs", 0, 1));
         assertRejected(ErrorReason.INCONSISTENT_GROUP_PROTOCOL, join("a", "jobs"));
     }
@@ -118,6 +144,7 @@ class ShareGroupTest {
     }
 
     private static GroupRequest join(String id, String... names) {
-        return GroupRequest.Heartbeat.share(GROUP, id, 0, Subscription.ofTopics(List.of(names)), 45_000, 5_000, "", "");
+        return GroupRequest.Heartbeat.share(
+                GROUP, id, 0, Subscription.ofTopics(List.of(names)), 45_000, 5_000, "", "", OWNER);
     }
 }

@@ -1,0 +1,78 @@
+package dev.balsa.broker.api.queue;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.DeadLetterOwner;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.ShareOptions;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.Resource;
+
+/** Lets brokers copy only what the {@link DeadLetterOwner} could copy itself. Thread-safe. */
+record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, MemoryAccount memory) {
+    private static final String OPTION = GroupOptions.DEAD_LETTER_TOPIC.name();
+
+    /** Returns the owner as the caller of the write, if it may read the source and write the target now. */
+    RequestContext authorize(DeadLetterWriter.Origin origin, String target) throws FailureException {
+        MetadataImage image = metadata.image();
+        // The rights of one topic's owner say nothing about the previous topic.
+        if (!ShareOptions.text(image, origin.group(), GroupOptions.DEAD_LETTER_TOPIC)
+                .equals(target)) {
+            throw Failures.noLeader("the group's dead-letter topic is being changed")
+                    .toException();
+        }
+        DeadLetterOwner owner = DeadLetterOwner.of(image, origin.group())
+                .orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
+        var context = new OwnerContext(new Principal(owner.principal(), /* credentialId= */ 0), owner.host(), memory);
+        Access access = accessControl.of(context);
+        require(access, AclOperation.READ, origin.topic());
+        require(access, AclOperation.WRITE, target);
+        return context;
+    }
+
+    /** Health reports a denial. The audit log does not, because the retries would crowd out those of clients. */
+    private static void require(Access access, AclOperation operation, String topic) throws FailureException {
+        Resource resource = Resource.topic(topic);
+        if (!access.allows(operation, resource)) {
+            throw Failure.of(
+                            resource.type().denial(),
+                            "principal "
+                                    + TopicName.quoted(
+                                            access.context().principal().name())
+                                    + ", which has set it, is not allowed the operation " + operation + " on topic "
+                                    + TopicName.quoted(topic) + "; allow it with `balsa acl add`, or set the group's "
+                                    + OPTION + " again as a principal with both READ on the queue's topic and WRITE")
+                    .toException();
+        }
+    }
+
+    private record OwnerContext(Principal principal, String clientHost, MemoryAccount memory)
+            implements RequestContext {
+        @Override
+        public String listener() {
+            return PEER_LISTENER;
+        }
+
+        @Override
+        public long remainingNanos() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable handler) {}
+    }
+}

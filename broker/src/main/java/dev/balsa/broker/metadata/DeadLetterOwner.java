@@ -1,0 +1,27 @@
+package dev.balsa.broker.metadata;
+
+import java.util.Optional;
+
+/**
+ * The client that last set a group's dead-letter topic. Brokers write the group's dead letters with its rights.
+ *
+ * @param host its IP address at that time, which ACLs can restrict; empty if unknown
+ */
+public record DeadLetterOwner(String principal, String host) {
+    /**
+     * The owner is stored among the group's options, so that it is changed, backed up and restored with them. No option
+     * has this name, so clients can neither set nor read it.
+     */
+    public static final String KEY = "errors.deadletterqueue.owner";
+
+    public static Optional<DeadLetterOwner> of(MetadataImage image, String group) {
+        return Optional.ofNullable(image.configs(ConfigScope.group(group)).get(KEY))
+                .map(text -> text.split(" ", 2))
+                .map(parts -> new DeadLetterOwner(parts[1], parts[0]));
+    }
+
+    /** Returns the value of {@link #KEY}. */
+    public String encode() {
+        return host + " " + principal;
+    }
+}
