@@ -174,7 +174,7 @@ record ApplicationLayer(
                 context.wallClock(),
                 group -> ProducePolicy.of(metadata.image(), group, machines.topicDefaults, replication::batchLimit));
         var queues = new QueueApi(delivery, access, interception);
-        var deadLetters = new DeadLetterWriter(delivery, memory, access, quotas);
+        var deadLetters = new DeadLetterWriter(delivery, memory, access);
         machines.writeDeadLettersWith(deadLetters);
         var api = new BrokerApi(
                 context.identity(),

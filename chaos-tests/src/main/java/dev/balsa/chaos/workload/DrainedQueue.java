@@ -129,10 +129,9 @@ final class DrainedQueue {
                 letters.keySet().stream().filter(records::containsKey).count(),
                 letters.size());
         // With a dead-letter topic, only the records that read_committed no longer returns may be dropped.
-        boolean mayMeetAborted = !queue.readCommitted() || queue.cleanup() == QueueLoad.Cleanup.COMPACTION;
         long uncommitted =
                 offsets - records.keySet().stream().filter(this::isCommitted).count();
-        long mayBeDropped = mayMeetAborted ? uncommitted : 0;
+        long mayBeDropped = queue.readCommitted() ? 0 : uncommitted;
         expect(wrong, "dropped", counts.getDropped(), drops ? kept : 0, drops ? offsets : mayBeDropped);
         expect(wrong, "expired", counts.getExpired(), 0, removed);
         expect(wrong, "dropped or expired", discarded, Math.max(vanished.size(), rejected.size()), offsets);

@@ -64,7 +64,6 @@ public final class DeadLetterWriter implements DeadLetterSink {
 
     private final DeliveryDependencies shared;
     private final DeadLetterRights rights;
-    private final Quotas quotas;
     private final ByteBudget budget;
     private final BatchValidator validator;
 
@@ -77,10 +76,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
     /** Runs one task at a time, which keeps the order and bounds the decoded records to one batch. */
     private final Executor executor;
 
-    public DeadLetterWriter(
-            DeliveryDependencies shared, ClientMemory memory, AccessControl accessControl, Quotas quotas) {
+    public DeadLetterWriter(DeliveryDependencies shared, ClientMemory memory, AccessControl accessControl) {
         this.shared = shared;
-        this.quotas = quotas;
         var account = new MemoryAccount(memory, new ClientMemory.Shares());
         rights = new DeadLetterRights(shared.metadata(), accessControl, account);
         budget = memory.produce();
@@ -178,7 +175,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
         long deadlineNanos = shared.clock().nanos() + TIMEOUT_NANOS;
         executor.execute(() -> {
             try {
-                Quotas.Meter meter = quotas.meter(rights.authorize(origin, target.topic()), Quota.Direction.PRODUCE);
+                Quotas.Meter meter =
+                        shared.quotas().meter(rights.authorize(origin, target.topic()), Quota.Direction.PRODUCE);
                 if (meter.delayNanos() > MAX_QUOTA_DEBT_NANOS) {
                     throw Failures.throttled(
                                     "the principal that has set it is over its produce quota; wait, or raise it with `balsa quota set`")

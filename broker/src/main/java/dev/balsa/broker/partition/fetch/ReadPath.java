@@ -450,7 +450,12 @@ public final class ReadPath {
     // Reading
 
     private boolean isCompacted(ReadRequest request) {
-        return request.offset()
+        return isCompacted(request.offset());
+    }
+
+    /** Whether compaction has passed this offset, and so may have removed its record. */
+    public boolean isCompacted(long offset) {
+        return offset
                 < Math.max(log.compacted().endOffset(), producers.compaction().compactedOffset());
     }
 

@@ -43,9 +43,10 @@ final class DeadLetterPath {
     private final WorkingState working;
     private final QueueClock clock;
     private final Runnable wake;
-    private final BatchCache cache;
-    /** Has the batches of transactions again, unless they are aborted. */
-    private final BatchCache committed;
+    /** The batches before the last stable offset, without the aborted ones. */
+    private final BatchCache stable;
+    /** The later ones, so that an open transaction delays only the records of transactions. */
+    private final BatchCache unstable;
     /** The results of attempts, which take effect in the next round. */
     private final ArrayDeque<Runnable> results = new ArrayDeque<>();
     /** The first offsets of failed attempts whose records are still unfinished. */
@@ -66,8 +67,8 @@ final class DeadLetterPath {
         this.working = working;
         this.clock = clock;
         this.wake = wake;
-        this.cache = new BatchCache(host, clock, Isolation.READ_UNCOMMITTED, wake);
-        this.committed = new BatchCache(host, clock, Isolation.READ_COMMITTED, wake);
+        this.unstable = new BatchCache(host, clock, Isolation.READ_UNCOMMITTED, wake);
+        this.stable = new BatchCache(host, clock, Isolation.READ_COMMITTED, wake);
     }
 
     /** Must come first in a round, when every dead-lettering status is committed. */
@@ -75,8 +76,8 @@ final class DeadLetterPath {
         while (!results.isEmpty()) {
             results.remove().run();
         }
-        cache.beginRound();
-        committed.beginRound();
+        unstable.beginRound();
+        stable.beginRound();
         List<RecordRange> dropped = new ArrayList<>();
         while (isDue()) {
             RecordRange range = Objects.requireNonNull(working.firstDeadLettering());
@@ -91,8 +92,8 @@ final class DeadLetterPath {
             drop(dropped);
         }
         chargePinned();
-        cache.endRound();
-        committed.endRound();
+        unstable.endRound();
+        stable.endRound();
     }
 
     boolean isDue() {
@@ -103,8 +104,8 @@ final class DeadLetterPath {
     private long attemptNanos() {
         RecordRange first = working.firstDeadLettering();
         return first == null
-                        || cache.hasMissed()
-                        || committed.hasMissed()
+                        || unstable.hasMissed()
+                        || stable.hasMissed()
                         || inFlight >= MAX_IN_FLIGHT
                         || inFlightBytes >= MAX_IN_FLIGHT_BYTES
                 ? QueueClock.NEVER
@@ -112,7 +113,7 @@ final class DeadLetterPath {
     }
 
     long deadlineNanos() {
-        return Math.min(attemptNanos(), Math.min(cache.deadlineNanos(), committed.deadlineNanos()));
+        return Math.min(attemptNanos(), Math.min(unstable.deadlineNanos(), stable.deadlineNanos()));
     }
 
     private void drop(List<RecordRange> ranges) {
@@ -133,55 +134,45 @@ final class DeadLetterPath {
     }
 
     private void read(RecordRange range) {
-        BatchCache.Span span = recordsAt(range, cache, RecordOutcome.LOST);
-        if (span == null) {
-            return;
-        }
-        RecordRange inBatch = range.clip(range.firstOffset(), span.endOffset);
-        if (!span.batch().isTransactional()) {
-            write(range, span);
-        } else if (range.firstOffset() >= host.reads().endOffset(Isolation.READ_COMMITTED)) {
-            awaitTransaction(inBatch);
-        } else {
-            stopAwaiting(inBatch);
-            if (recordsAt(inBatch, committed, RecordOutcome.DROPPED) != null) {
-                write(range, span);
+        long offset = range.firstOffset();
+        boolean isStable = offset < host.reads().endOffset(Isolation.READ_COMMITTED);
+        BatchCache cache = isStable ? stable : unstable;
+        BatchCache.Span span = cache.get(offset, /* needsIndex= */ isStable);
+        if (span != null && !isStable && span.skipGap(offset) == offset) {
+            if (span.batch().isTransactional()) {
+                awaitTransaction(range.clip(offset, span.endOffset));
+                return;
             }
+            span = cache.get(offset, /* needsIndex= */ true);
+        }
+        if (span == null) {
+            if (cache.hasFailedAt(offset)) {
+                retry(
+                        range.clip(offset, offset + 1),
+                        Objects.requireNonNull(cache.failure()).message());
+            }
+        } else if (span.skipGap(offset) > offset) {
+            finishAbsent(range.clip(offset, span.skipGap(offset)));
+        } else {
+            write(range.clip(offset, offset + 1), span);
         }
     }
 
-    /**
-     * Returns the batch with the first record of the range, or null if it is not ready or does not exist.
-     *
-     * @param ifAbsent how records end that the log has not deleted, but that the read omits
-     */
-    private BatchCache.@Nullable Span recordsAt(RecordRange range, BatchCache from, RecordOutcome ifAbsent) {
+    private void finishAbsent(RecordRange range) {
         long offset = range.firstOffset();
-        BatchCache.Span span = from.get(offset, /* needsIndex= */ from == cache);
-        if (span == null) {
-            if (from.hasFailedAt(offset)) {
-                retry(
-                        range.clip(offset, offset + 1),
-                        Objects.requireNonNull(from.failure()).message());
-            }
-            return null;
+        if (offset >= host.reads().startOffset() && !host.reads().isCompacted(offset)) {
+            // Nothing has removed them, so their transaction was aborted.
+            finish(range, RecordOutcome.DROPPED);
+            return;
         }
-        if (span.skipGap(offset) == offset) {
-            return span;
-        }
-        RecordRange absent = range.clip(offset, span.skipGap(offset));
-        RecordOutcome outcome = offset < host.reads().startOffset() ? RecordOutcome.LOST : ifAbsent;
-        if (outcome == RecordOutcome.LOST) {
-            LOG.warn(
-                    "Offsets {} to {} of {} were deleted before group {} could write their dead letters to {}",
-                    offset,
-                    absent.endOffset() - 1,
-                    host.partition(),
-                    working.policy().group(),
-                    working.policy().deadLetterTopic());
-        }
-        finish(absent, outcome);
-        return null;
+        LOG.warn(
+                "Offsets {} to {} of {} were deleted before group {} could write their dead letters to {}",
+                offset,
+                range.endOffset() - 1,
+                host.partition(),
+                working.policy().group(),
+                working.policy().deadLetterTopic());
+        finish(range, RecordOutcome.LOST);
     }
 
     private void awaitTransaction(RecordRange range) {
@@ -191,15 +182,8 @@ final class DeadLetterPath {
         }
     }
 
-    private void stopAwaiting(RecordRange range) {
-        if (awaited != null && awaited.offset() >= range.firstOffset() && awaited.offset() < range.endOffset()) {
-            awaited = null;
-        }
-    }
-
-    /** Hands the first record of the range to the sink, which decodes it on another thread. */
-    private void write(RecordRange records, BatchCache.Span span) {
-        RecordRange range = records.clip(records.firstOffset(), records.firstOffset() + 1);
+    /** Hands one record to the sink, which decodes it on another thread. */
+    private void write(RecordRange range, BatchCache.Span span) {
         QueuePolicy policy = working.policy();
         var letter = new DeadLetter(
                 policy.deadLetterTopic(),
@@ -264,7 +248,9 @@ final class DeadLetterPath {
 
     private void finish(RecordRange range, RecordOutcome outcome) {
         working.finish(range, outcome);
-        stopAwaiting(range);
+        if (awaited != null && awaited.offset() >= range.firstOffset() && awaited.offset() < range.endOffset()) {
+            awaited = null;
+        }
         failing.subSet(range.firstOffset(), range.endOffset()).clear();
         retryMs = failing.isEmpty() ? MIN_RETRY_MS : retryMs;
     }
@@ -293,12 +279,12 @@ final class DeadLetterPath {
     }
 
     void freeBatches() {
-        cache.clear();
-        committed.clear();
+        unstable.clear();
+        stable.clear();
     }
 
     void close() {
-        cache.close();
-        committed.close();
+        unstable.close();
+        stable.close();
     }
 }
