@@ -18,6 +18,8 @@ ACKNOWLEDGE_TYPE_ACCEPT: AcknowledgeType
 ACKNOWLEDGE_TYPE_RELEASE: AcknowledgeType
 ACKNOWLEDGE_TYPE_REJECT: AcknowledgeType
 ACKNOWLEDGE_TYPE_RENEW: AcknowledgeType
+ACKNOWLEDGE_TYPE_RETURN: AcknowledgeType
+ACKNOWLEDGE_TYPE_START: AcknowledgeType
 
 class ReceiveRequest(_message.Message):
     group: str
@@ -27,19 +29,22 @@ class ReceiveRequest(_message.Message):
     max_bytes: int
     start: QueueStart
     no_forward: bool
-    def __init__(self, *, group: str | None = ..., topic: str | None = ..., max_records: int | None = ..., wait_ms: int | None = ..., max_bytes: int | None = ..., start: QueueStart | None = ..., no_forward: bool | None = ...) -> None: ...
+    concurrent: bool
+    def __init__(self, *, group: str | None = ..., topic: str | None = ..., max_records: int | None = ..., wait_ms: int | None = ..., max_bytes: int | None = ..., start: QueueStart | None = ..., no_forward: bool | None = ..., concurrent: bool | None = ...) -> None: ...
 
 class ReceiveResponse(_message.Message):
     deliveries: _containers.RepeatedCompositeFieldContainer[Delivery]
     lock_ms: int
-    def __init__(self, *, deliveries: _t.Iterable[Delivery] | None = ..., lock_ms: int | None = ...) -> None: ...
+    waited_ms: int
+    def __init__(self, *, deliveries: _t.Iterable[Delivery] | None = ..., lock_ms: int | None = ..., waited_ms: int | None = ...) -> None: ...
 
 class Delivery(_message.Message):
     receipt: str
     partition: int
     record: common_pb2.Record
     delivery_count: int
-    def __init__(self, *, receipt: str | None = ..., partition: int | None = ..., record: common_pb2.Record | None = ..., delivery_count: int | None = ...) -> None: ...
+    run_alone: bool
+    def __init__(self, *, receipt: str | None = ..., partition: int | None = ..., record: common_pb2.Record | None = ..., delivery_count: int | None = ..., run_alone: bool | None = ...) -> None: ...
 
 class Acknowledgement(_message.Message):
     receipt: str
@@ -160,7 +165,8 @@ class RedriveQueueRequest(_message.Message):
     group: str
     max_records: int
     page_token: str
-    def __init__(self, *, group: str | None = ..., max_records: int | None = ..., page_token: str | None = ...) -> None: ...
+    overwrite: bool
+    def __init__(self, *, group: str | None = ..., max_records: int | None = ..., page_token: str | None = ..., overwrite: bool | None = ...) -> None: ...
 
 class RedriveQueueResponse(_message.Message):
     redriven: int
