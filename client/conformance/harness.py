@@ -163,6 +163,15 @@ class Driver:
         return {"admin": Client, "queue": Client, "producer": Producer, "consumer": Consumer}[kind](self, name)
 
     @contextlib.contextmanager
+    def another(self):
+        """Runs another process of this language."""
+        driver = Driver(self.language, self.log.parent, f"{self.log.stem}-another")
+        try:
+            yield driver
+        finally:
+            driver.kill()
+
+    @contextlib.contextmanager
     def frozen(self):
         self.process.send_signal(signal.SIGSTOP)
         try:

@@ -46,6 +46,17 @@ def await_handlers(queue, count):
     until(lambda: len(queue.progress()["started"]) >= count, f"{count} handlers have started")
 
 
+def with_dead_letters(t, options):
+    dead = t.topic() + "-dead"
+    t.admin.create_topic(topic=dead, partitions=1)
+    configure(t, {"errors.deadletterqueue.topic.name": dead} | options)
+    return t.create("queue", group=dead, topic=dead)
+
+
+def causes(letters):
+    return {text(each["value"]): text(dict(each["headers"])["__dlq.errors.message"]) for each in letters}
+
+
 def shut_down(queue):
     queue.stop_worker()
     queue.unblock()
@@ -74,22 +85,112 @@ def test_queue_answers_each_acknowledgement(t):
     equal(queue.receive(max_records=1, wait_ms=0), [])
 
 
+def test_queue_returns_a_record_without_using_up_a_delivery(t):
+    t.topic()
+    configure(t, {"share.delivery.count.limit": 2})
+    t.fill(["again"])
+    queue = queue_of(t)
+    for _ in range(3):
+        (delivery,) = receive(queue, 1)
+        equal(delivery["delivery_count"], 1)
+        equal(queue.acknowledge(acknowledgements=[[delivery["receipt"], "return"]]), [None])
+
+
+def test_queue_divides_acknowledgements_that_exceed_a_request(t):
+    t.topic()
+    t.fill(numbers(0, 2_000))
+    queue = queue_of(t)
+    receipts = [each["receipt"] for each in receive(queue, 2_000)]
+    sent = [[receipts[0], "renew"]] * 10_001 + [["nonsense", "accept"]]
+    sent += [[receipt, "accept"] for receipt in receipts[:500]]
+    sent += [[receipt, "reject", "€" * 800] for receipt in receipts[500:]] + [["nonsense", "accept"]]
+    errors = {index: error for index, error in enumerate(queue.acknowledge(acknowledgements=sent)) if error}
+    equal(errors, {10_001: "INVALID_RECEIPT", len(sent) - 1: "INVALID_RECEIPT"})
+    found = counts(t)
+    equal((found.accepted, found.dropped), (500, 1_500))
+
+
 def test_queue_worker_acknowledges_the_outcome_of_its_handler(t):
-    dead = t.topic() + "-dead"
-    t.admin.create_topic(topic=dead, partitions=1)
-    configure(t, {"errors.deadletterqueue.topic.name": dead, "share.delivery.count.limit": 2})
-    values = ["fail", "reject", "retry", "block", *numbers(0, 200)]
+    dead_letters = with_dead_letters(t, {"share.delivery.count.limit": 2})
+    failing = ["fail", "unusual", "unprintable"]
+    values = [*failing, "reject", "retry", "block", *numbers(0, 200)]
     t.fill(values)
     queue = queue_of(t)
     queue.work(concurrency=4)
-    await_handlers(queue, len(values) + 1)
+    await_handlers(queue, len(values) + len(failing))
     progress = shut_down(queue)
-    equal((sorted(value for value, _ in progress["started"]), progress["lost"]), (sorted([*values, "fail"]), []))
+    equal((sorted(value for value, _ in progress["started"]), progress["lost"]), (sorted(values + failing), []))
     found = counts(t)
     equal((found.accepted, found.delayed, found.locked), (201, 1, 0))
-    letters = receive(t.create("queue", group=dead, topic=dead), 2)
-    causes = {text(each["value"]): text(dict(each["headers"])["__dlq.errors.message"]) for each in letters}
-    assert "it failed" in causes["fail"] and "it is invalid" in causes["reject"], causes
+    letters = causes(receive(dead_letters, 4))
+    assert "it failed" in letters["fail"] and "it is invalid" in letters["reject"], letters
+    assert "€" * 300 in letters["unusual"] and "\ufffd" not in letters["unusual"], letters
+
+
+def test_queue_worker_gives_up_only_the_record_that_ends_its_process(t):
+    dead_letters = with_dead_letters(t, {"share.delivery.count.limit": 2, "share.record.lock.duration.ms": 1_500})
+    # The slow records are running when the process ends, in each attempt that they share with the crash.
+    values = ["slow", "slow", "crash", "slow", *numbers(0, 4)]
+    t.fill(values)
+    queue = queue_of(t)
+    # Leaves each record one delivery, so that one crash would use up those of the neighbors.
+    queue.acknowledge(acknowledgements=[[each["receipt"], "release"] for each in receive(queue, len(values))])
+    while counts(t).backlog:
+        with t.driver.another() as driver:
+            worker = queue_of(t, driver)
+            # The process may end before it has responded.
+            with contextlib.suppress(AssertionError):
+                worker.work(concurrency=8)
+            until(lambda: driver.process.poll() is not None or not counts(t).backlog, "the worker ends or finishes")
+    found = counts(t)
+    equal((found.accepted, found.dead_lettered), (len(values) - 1, 1))
+    equal(list(causes(receive(dead_letters, 1))), ["crash"])
+
+
+def prefetching_retries(t, queue, count):
+    """Starts a worker with one handler, which blocks while it holds second deliveries. Returns a second consumer."""
+    t.fill(["quick", "quick", "block", *numbers(3, count)])
+    other = queue_of(t, t.other_driver)
+    other.acknowledge(acknowledgements=[[each["receipt"], "release"] for each in receive(other, count)])
+    until(lambda: not counts(t).delayed, "the backoff ends")
+    queue.work(concurrency=1)
+    until(lambda: "block" in dict(queue.progress()["started"]), "the handler blocks")
+    return other
+
+
+def test_queue_worker_frees_waiting_retries(t):
+    t.topic()
+    configure(t, {"share.delivery.count.limit": 10})
+    queue = queue_of(t)
+    other = prefetching_retries(t, queue, 30)
+    equal({(each["offset"], each["delivery_count"]) for each in receive(other, 27)}, {(n, 2) for n in range(3, 30)})
+    equal(shut_down(queue)["lost"], [])
+
+
+def test_queue_worker_returns_its_prefetched_records_when_it_stops(t):
+    t.topic()
+    configure(t, {"share.delivery.count.limit": 10})
+    queue = queue_of(t)
+    other = prefetching_retries(t, queue, 30)
+    equal(len(shut_down(queue)["started"]), 3)
+    equal({each["delivery_count"] for each in receive(other, 27)}, {2})
+
+
+@needs_single_address
+def test_queue_worker_starts_no_expired_record(t):
+    t.topic()
+    configure(t, {"share.delivery.count.limit": 10, "share.record.lock.duration.ms": 2_000})
+    forward, options = t.port_forward()
+    queue = queue_of(t, **options)
+    other = prefetching_retries(t, queue, 30)
+    # The worker learns nothing more about its locks, and they expire while it is frozen.
+    forward.drop_responses = True
+    with t.driver.frozen():
+        other.acknowledge(acknowledgements=[[each["receipt"], "accept"] for each in receive(other, 28)])
+    queue.unblock()
+    forward.recover()
+    until(lambda: queue.progress()["lost"], "the worker reports the lock of the running record")
+    equal([value for value, _ in shut_down(queue)["started"]], ["quick", "quick", "block"])
 
 
 def test_queue_worker_keeps_only_the_records_that_it_works_on(t):

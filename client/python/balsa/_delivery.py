@@ -31,20 +31,29 @@ class Acknowledgement:
 
     Attributes:
         type: accept finishes the record. release has it delivered again, up to the group's delivery limit. reject
-            dead-letters it, or drops it if the group has no dead-letter topic. renew starts the lock again.
+            dead-letters it, or drops it if the group has no dead-letter topic. renew starts the lock again. return
+            makes a record that was not processed available at once, and this delivery does not count.
         reason: for release and reject. A dead letter carries its first 1,024 bytes.
         delay: for release, the seconds until the next delivery, up to 7 days. None means the group's backoff.
     """
 
     receipt: str
-    type: Literal["accept", "release", "reject", "renew"] = "accept"
+    type: Literal["accept", "release", "reject", "renew", "return"] = "accept"
     reason: str = ""
     delay: float | None = None
 
     def __post_init__(self) -> None:
-        if self.type not in ("accept", "release", "reject", "renew"):
-            raise ValueError(f"type is {self.type!r}; use 'accept', 'release', 'reject' or 'renew'")
+        if self.type not in ("accept", "release", "reject", "renew", "return"):
+            raise ValueError(f"type is {self.type!r}; use 'accept', 'release', 'reject', 'renew' or 'return'")
         check_range("delay", self.delay or 0, 0, _MAX_DELAY)
+
+
+@dataclass(frozen=True, slots=True)
+class Start:
+    """Renews the lock of a record that a worker is about to run alone."""
+
+    receipt: str
+    type: Literal["start"] = "start"
 
 
 class Reject(Exception):

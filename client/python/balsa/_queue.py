@@ -11,7 +11,7 @@ from ._delivery import Acknowledgement, Delivery, check_range
 from ._errors import AttemptError, BalsaError
 from ._held_records import HeldRecords
 from ._queue_calls import QueueCalls
-from ._queue_worker import Done, LockLost, QueueWorker, Runner, UnusableHandler, log_lost_lock
+from ._queue_worker import LockLost, QueueWorker, Runner, Take, UnusableHandler, log_lost_lock
 from ._security import Security
 from .v1 import queue_pb2
 
@@ -65,9 +65,9 @@ class QueueConsumer:
         deadline = time.monotonic() + self._timeout
         while True:
             try:
-                deliveries = self._calls.receive(max_records, max(0.0, min(until - time.monotonic(), _MAX_WAIT)))
-                if deliveries or expired(until):
-                    return deliveries
+                received = self._calls.receive(max_records, max(0.0, min(until - time.monotonic(), _MAX_WAIT)))
+                if received or expired(until):
+                    return [each.delivery for each in received]
                 deadline = time.monotonic() + self._timeout
             except AttemptError as error:
                 if not error.retriable or expired(deadline):
@@ -80,14 +80,14 @@ class QueueConsumer:
             raise error
 
     def acknowledge_all(self, acknowledgements: Iterable[Acknowledgement]) -> list[BalsaError | None]:
-        """Commits up to 10,000 acknowledgements. Returns the error of each, or None, in order."""
+        """Commits any number of acknowledgements. Returns the error of each, or None, in order."""
         pending = dict(enumerate(acknowledgements))
-        check_range("the number of acknowledgements", len(pending), 0, _MAX_RECORDS)
         errors: list[BalsaError | None] = [None] * len(pending)
         deadline = time.monotonic() + self._timeout
         while pending:
             backoff = 0.0
-            for index, error in zip(list(pending), self._calls.acknowledge(list(pending.values())), strict=True):
+            results = self._calls.acknowledge(list(pending.values())).errors
+            for index, error in zip(list(pending), results, strict=True):
                 if error and error.retriable and not expired(deadline):
                     backoff = max(backoff, error.backoff)
                 else:
@@ -105,8 +105,8 @@ class QueueConsumer:
             handler: returning accepts the record. Reject dead-letters it, and RetryAfter releases it with a delay. Any
                 other exception releases it with the group's backoff, and with its message as the reason.
             concurrency: the number of threads that run the handler, 1 to 1,000.
-            on_lock_lost: called once for a delivery whose renewal or acknowledgement has failed for good, so that
-                another consumer may process the record. Must not block; an exception stops the worker.
+            on_lock_lost: called once for a handled delivery whose renewal or acknowledgement has failed for good, so
+                that another consumer may process the record. Must not block; an exception stops the worker.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError(_NOT_AWAITED)
@@ -134,19 +134,21 @@ class _Threads:
     def __init__(self, handler: Callable[[Delivery], object], count: int) -> None:
         self._handler = handler
         self._count = count
-        self._jobs: SimpleQueue[tuple[Delivery, Done] | None] = SimpleQueue()
+        self._jobs: SimpleQueue[Take | None] = SimpleQueue()
         for _ in range(count):
             threading.Thread(target=self._run, name="balsa-queue-handler", daemon=True).start()
 
-    def start(self, delivery: Delivery, done: Done) -> None:
-        self._jobs.put((delivery, done))
+    def start(self, take: Take) -> None:
+        self._jobs.put(take)
 
     def end(self) -> None:
         for _ in range(self._count):
             self._jobs.put(None)
 
     def _run(self) -> None:
-        while job := self._jobs.get():
+        while take := self._jobs.get():
+            if not (job := take()):
+                continue
             delivery, done = job
             try:
                 if inspect.isawaitable(self._handler(delivery)):

@@ -1,25 +1,45 @@
-from collections.abc import Sequence
+import time
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from ._cluster import REQUEST_TIMEOUT, Cluster
-from ._delivery import Acknowledgement, Delivery
+from ._delivery import Acknowledgement, Delivery, Start
 from ._errors import AttemptError, of_partition
 from ._records import TopicPartition, decode
 from .v1 import queue_pb2
 
-_MAX_REASON_CHARS = 1024
+_MAX_REASON_BYTES = 1024
+_MAX_ACKNOWLEDGEMENTS = 10_000
+# Half of the broker's limit, which leaves room for the framing and the other fields.
+_MAX_ACKNOWLEDGE_BYTES = 512 << 10
 _TYPES = {
     "accept": queue_pb2.ACKNOWLEDGE_TYPE_ACCEPT,
     "release": queue_pb2.ACKNOWLEDGE_TYPE_RELEASE,
     "reject": queue_pb2.ACKNOWLEDGE_TYPE_REJECT,
     "renew": queue_pb2.ACKNOWLEDGE_TYPE_RENEW,
+    "return": queue_pb2.ACKNOWLEDGE_TYPE_RETURN,
 }
+
+
+class Received(NamedTuple):
+    delivery: Delivery
+    run_alone: bool
+    # On time.monotonic(). The lock lasts at least its duration from then.
+    locked_at: float
+
+
+class Acknowledged(NamedTuple):
+    # Of each acknowledgement, in order; may be that of a whole request.
+    errors: list[AttemptError | None]
+    # How long the renewed locks last at least, from the start of the call.
+    lock_duration: float
 
 
 class QueueCalls:
     """Sends each request of a queue once, and moves to another broker after a retriable error. Thread-safe."""
 
     def __init__(self, cluster: Cluster, group: str, topic: str, start: "queue_pb2.QueueStart") -> None:
-        self.lock_duration = 30.0
+        self._lock_duration = 30.0
         self._cluster = cluster
         self._group = group
         self._topic = topic
@@ -27,47 +47,78 @@ class QueueCalls:
         # Discovers the other brokers.
         cluster.watch([topic])
 
-    def receive(self, max_records: int, wait: float) -> list[Delivery]:
-        """Raises AttemptError."""
+    def receive(self, max_records: int, wait: float, concurrent: bool = False) -> list[Received]:
+        """A concurrent caller holds other records meanwhile, and so honors run_alone. Raises AttemptError."""
         request = queue_pb2.ReceiveRequest(
-            group=self._group, topic=self._topic, start=self._start, max_records=max_records, wait_ms=int(wait * 1000)
+            group=self._group,
+            topic=self._topic,
+            start=self._start,
+            max_records=max_records,
+            wait_ms=int(wait * 1000),
+            concurrent=concurrent,
         )
+        sent_at = time.monotonic()
         call = self._cluster.start(request, queue_pb2.ReceiveResponse, timeout=wait + REQUEST_TIMEOUT)
         response = self._cluster.finish(call)
-        lock = self.lock_duration = response.lock_ms / 1000 or self.lock_duration
-        return [
-            Delivery(
-                decode(TopicPartition(self._topic, each.partition), each.record), each.delivery_count, each.receipt, lock
-            )
-            for each in response.deliveries
-        ]
+        lock = response.lock_ms / 1000
+        self._lock_duration = lock or self._lock_duration
+        received = []
+        for each in response.deliveries:
+            record = decode(TopicPartition(self._topic, each.partition), each.record)
+            delivery = Delivery(record, each.delivery_count, each.receipt, lock)
+            received.append(Received(delivery, each.run_alone, sent_at + response.waited_ms / 1000))
+        return received
 
-    def acknowledge(self, acknowledgements: Sequence[Acknowledgement]) -> list[AttemptError | None]:
-        """Returns the error of each acknowledgement, which may be that of the whole request."""
-        request = queue_pb2.AcknowledgeRequest(group=self._group, acknowledgements=map(_encode, acknowledgements))
-        # Leaves time to get past a frozen broker before the locks expire.
-        timeout = min(REQUEST_TIMEOUT, max(1.0, self.lock_duration / 6))
-        call = self._cluster.start(request, queue_pb2.AcknowledgeResponse, timeout=timeout)
-        errors: list[AttemptError | None]
-        try:
-            response = self._cluster.finish(call)
-            self.lock_duration = response.lock_ms / 1000 or self.lock_duration
-            errors = [of_partition(result.error) if result.HasField("error") else None for result in response.results]
-        except AttemptError as failure:
-            errors = [failure] * len(acknowledgements)
-        for error in filter(None, errors):
-            # An earlier attempt may have taken effect.
-            error.definitely_not_written = False
-            if error.retriable:
-                self._cluster.avoid(call.endpoint)
-        return errors
+    def acknowledge(self, acknowledgements: Sequence[Acknowledgement | Start]) -> Acknowledged:
+        """Sends as many requests as the broker's limits require. If one fails, the rest fail with it, unsent."""
+        errors: list[AttemptError | None] = []
+        locks = []
+        for part in _divide([_encode(each) for each in acknowledgements]):
+            request = queue_pb2.AcknowledgeRequest(group=self._group, acknowledgements=part)
+            # Leaves time to get past a frozen broker before the locks expire.
+            timeout = min(REQUEST_TIMEOUT, max(1.0, self._lock_duration / 6))
+            call = self._cluster.start(request, queue_pb2.AcknowledgeResponse, timeout=timeout)
+            results: list[AttemptError | None]
+            try:
+                response = self._cluster.finish(call)
+                results = [of_partition(each.error) if each.HasField("error") else None for each in response.results]
+                if response.lock_ms:
+                    self._lock_duration = response.lock_ms / 1000
+                    locks.append(response.lock_ms / 1000)
+            except AttemptError as failure:
+                results = [failure] * (len(acknowledgements) - len(errors))
+            for error in filter(None, results):
+                # An earlier attempt may have taken effect.
+                error.definitely_not_written = False
+                if error.retriable:
+                    self._cluster.avoid(call.endpoint)
+            errors += results
+            if len(errors) == len(acknowledgements):
+                break
+        return Acknowledged(errors, min(locks, default=0.0))
 
 
-def _encode(acknowledgement: Acknowledgement) -> queue_pb2.Acknowledgement:
+def _divide(messages: list[queue_pb2.Acknowledgement]) -> Iterator[list[queue_pb2.Acknowledgement]]:
+    part: list[queue_pb2.Acknowledgement] = []
+    part_bytes = 0
+    for message in messages:
+        size = message.ByteSize()
+        if len(part) == _MAX_ACKNOWLEDGEMENTS or (part and part_bytes + size > _MAX_ACKNOWLEDGE_BYTES):
+            yield part
+            part, part_bytes = [], 0
+        part.append(message)
+        part_bytes += size
+    yield part
+
+
+def _encode(acknowledgement: Acknowledgement | Start) -> queue_pb2.Acknowledgement:
+    if isinstance(acknowledgement, Start):
+        return queue_pb2.Acknowledgement(receipt=acknowledgement.receipt, type=queue_pb2.ACKNOWLEDGE_TYPE_START)
+    # Protobuf refuses lone surrogates, which the message of an exception may have.
+    reason = acknowledgement.reason[:_MAX_REASON_BYTES].encode(errors="replace")
     return queue_pb2.Acknowledgement(
         receipt=acknowledgement.receipt,
         type=_TYPES[acknowledgement.type],
-        # Protobuf refuses lone surrogates, which the message of an exception may have.
-        reason=acknowledgement.reason[:_MAX_REASON_CHARS].encode(errors="replace").decode(),
+        reason=reason[:_MAX_REASON_BYTES].decode(errors="ignore"),
         delay_ms=None if acknowledgement.delay is None else round(acknowledgement.delay * 1000),
     )

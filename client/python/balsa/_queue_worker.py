@@ -1,3 +1,4 @@
+import asyncio
 import contextlib
 import functools
 import logging
@@ -14,6 +15,8 @@ from ._queue_calls import QueueCalls
 log = logging.getLogger("balsa")
 
 Done = Callable[[BaseException | None], None]
+# Called right before a handler starts. Returns None if no record may start any more.
+Take = Callable[[], tuple[Delivery, Done] | None]
 LockLost = Callable[[Delivery, BalsaError], object]
 
 # Short, because stopping awaits the response: a cancelled request could leave records locked.
@@ -28,7 +31,7 @@ class UnusableHandler(TypeError):
 class Runner(Protocol):
     """Runs the handlers of a worker. The methods are called on any thread and must not block."""
 
-    def start(self, delivery: Delivery, done: Done) -> None: ...
+    def start(self, take: Take) -> None: ...
 
     def end(self) -> None: ...
 
@@ -53,12 +56,14 @@ class QueueWorker:
         self._changed = threading.Condition()
         self._records = records
         self._receiving = True
+        # Calls of runner.start that have not taken their record yet.
+        self._offered = 0
         self._failure: BaseException | None = None
-        for loop in self._receive, self._acknowledge_finished, self._renew_and_retry:
+        for loop in self._receive, self._acknowledge, self._renew_and_retry:
             threading.Thread(target=self._guard, args=[loop], name="balsa-queue", daemon=True).start()
 
     def stop(self) -> None:
-        """Stops receiving, and returns at once. The worker ends when its records are handled and acknowledged."""
+        """Starts no more handlers, and does not block. The worker ends when the running ones are acknowledged."""
         with self._update():
             self._stopping.set()
 
@@ -93,7 +98,7 @@ class QueueWorker:
         failures = 0
         while demand := self._await_demand():
             try:
-                deliveries = self._calls.receive(demand, _RECEIVE_WAIT)
+                deliveries = self._calls.receive(demand, _RECEIVE_WAIT, concurrent=True)
             except AttemptError as error:
                 if not error.retriable:
                     self._fail(error)
@@ -111,15 +116,31 @@ class QueueWorker:
 
     def _await_demand(self) -> int:
         """Returns 0 when the worker stops."""
-        with self._changed:
+
+        def demand() -> int:
+            # Surplus offers mean that the runner is stuck, as on a blocked event loop.
+            return 0 if self._offered > self._records.startable() else self._records.demand()
+
+        with self._update():
             self._records.requesting = False
-            self._changed.wait_for(lambda: self._stopping.is_set() or self._records.demand())
+        with self._changed:
+            self._changed.wait_for(lambda: self._stopping.is_set() or demand())
             self._records.requesting = not self._stopping.is_set()
-            return self._records.demand() if self._records.requesting else 0
+            return demand() if self._records.requesting else 0
+
+    def _take(self) -> tuple[Delivery, Done] | None:
+        with self._update():
+            self._offered -= 1
+            held = None if self._ended.is_set() else self._records.start(time.monotonic())
+        return (held.delivery, functools.partial(self._finish, held)) if held else None
 
     def _finish(self, held: Held, error: BaseException | None) -> None:
         def finish() -> None:
-            outcome = _outcome(held.delivery, error)
+            is_shutdown = isinstance(error, asyncio.CancelledError) and self._stopping.is_set()
+            if is_shutdown or isinstance(error, UnusableHandler):
+                outcome = Acknowledgement(held.delivery.receipt, "return")
+            else:
+                outcome = _outcome(held.delivery, error)
             with self._update():
                 self._records.finish(held, outcome, time.monotonic())
 
@@ -127,29 +148,40 @@ class QueueWorker:
             self._fail(error)
         self._guard(finish)
 
-    def _acknowledge_finished(self) -> None:
+    def _acknowledge(self) -> None:
         while not self._ended.is_set():
             with self._changed:
-                self._changed.wait_for(lambda: self._ended.is_set() or self._records.has_finished())
-                batch = self._records.take_finished()
+                self._changed.wait_for(lambda: self._ended.is_set() or self._records.has_unsent())
+                batch = self._records.take_unsent()
             self._send(batch)
 
     def _renew_and_retry(self) -> None:
         # Retries take this path, so that an unavailable partition does not hold up the outcomes of the others.
         while not self._ended.wait(_TICK):
-            with self._changed:
+            with self._update():
+                lapsed = self._records.take_lapsed(time.monotonic())
                 batch = self._records.take_due(time.monotonic())
+            if lapsed:
+                log.warning(
+                    "Returned %d records unprocessed, because their locks may have expired. If this repeats, the"
+                    " network or this process is too slow; raise share.record.lock.duration.ms",
+                    lapsed,
+                )
             self._send(batch)
 
     def _send(self, batch: list[Outgoing]) -> None:
         if not batch or self._ended.is_set():
             return
-        errors = self._calls.acknowledge([sent.acknowledgement for sent in batch])
+        errors, lock_duration = self._calls.acknowledge([sent.acknowledgement for sent in batch])
         with self._update():
             for sent, error in zip(batch, errors, strict=True):
-                lost = self._records.settle(sent, error, self._calls.lock_duration, time.monotonic())
+                lost = self._records.settle(sent, error, lock_duration, time.monotonic())
                 if lost and error and not self._ended.is_set():
-                    self._on_lock_lost(sent.held.delivery, error)
+                    try:
+                        self._on_lock_lost(sent.held.delivery, error)
+                    except BaseException as failure:
+                        # Stops in order, so that the other records keep their outcomes.
+                        self._fail(failure)
 
     def _guard(self, action: Callable[[], None]) -> None:
         try:
@@ -160,12 +192,11 @@ class QueueWorker:
                 self._end()
 
     def _fail(self, error: BaseException) -> None:
-        with self._changed:
+        with self._update():
             if self._failure is None and not self._ended.is_set():
                 log.error("The queue worker stops: %s", error)
                 self._failure = error
             self._stopping.set()
-            self._changed.notify_all()
 
     def _end(self) -> None:
         if not self._ended.is_set():
@@ -177,8 +208,11 @@ class QueueWorker:
         """Makes a change under the lock, and starts what it allows."""
         with self._changed:
             yield
-            while not self._ended.is_set() and (held := self._records.start(time.monotonic())):
-                self._runner.start(held.delivery, functools.partial(self._finish, held))
+            self._records.stopping = self._stopping.is_set()
+            self._records.advance(time.monotonic())
+            while not self._ended.is_set() and self._offered < self._records.startable():
+                self._offered += 1
+                self._runner.start(self._take)
             if not self._receiving and not self._records:
                 self._end()
             self._changed.notify_all()
@@ -187,7 +221,10 @@ class QueueWorker:
 def _outcome(delivery: Delivery, error: BaseException | None) -> Acknowledgement:
     if error is None:
         return Acknowledgement(delivery.receipt)
-    reason = str(error) or type(error).__name__
+    try:
+        reason = str(error) or type(error).__name__
+    except Exception:
+        reason = type(error).__name__
     if isinstance(error, Reject):
         return Acknowledgement(delivery.receipt, "reject", reason)
     if isinstance(error, RetryAfter):

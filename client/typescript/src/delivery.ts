@@ -19,9 +19,10 @@ export interface Acknowledgement {
   receipt: string;
   /**
    * `accept` finishes the record. `release` has it delivered again, up to the group's delivery limit. `reject`
-   * dead-letters it, or drops it if the group has no dead-letter topic. `renew` starts the lock again.
+   * dead-letters it, or drops it if the group has no dead-letter topic. `renew` starts the lock again. `return` makes a
+   * record that was not processed available at once, and this delivery does not count.
    */
-  type: 'accept' | 'release' | 'reject' | 'renew';
+  type: 'accept' | 'release' | 'reject' | 'renew' | 'return';
   /** For `release` and `reject`. A dead letter carries its first 1,024 bytes. */
   reason?: string;
   /** For `release`: the time until the next delivery, up to 7 days. Default: the group's backoff. */

@@ -3,9 +3,9 @@ import { onAbort } from './cancellation.js';
 import type { Cluster } from './cluster.js';
 import { Reject, RetryAfter, type Delivery } from './delivery.js';
 import { BalsaError } from './errors.js';
-import { HeldRecords, type Held, type Outgoing } from './held-records.js';
+import { HeldRecords, type Outgoing } from './held-records.js';
 import { checkTypes, duration, integer } from './options.js';
-import type { QueueCalls } from './queue-calls.js';
+import type { Action, QueueCalls } from './queue-calls.js';
 import { nameOf } from './records.js';
 import { Condition, now } from './sync.js';
 
@@ -22,13 +22,13 @@ export type QueueHandler = (delivery: Delivery) => unknown;
 export interface WorkOptions {
   /** How many handlers run at once, 1 to 1,000. Default: 1. */
   concurrency?: number;
-  /** Stops receiving. `work` resolves when the worker's records are handled and acknowledged. */
+  /** Starts no more handlers. `work` resolves when the running ones have ended and are acknowledged. */
   signal?: AbortSignal | undefined;
   /** How long that may take. Then the remaining locks expire, and `work` rejects with `TIMEOUT`. Default: 30,000. */
   shutdownTimeoutMs?: number;
   /**
-   * Called once for a delivery whose renewal or acknowledgement has failed for good, so that another consumer may
-   * process the record. An exception stops the worker. Default: a warning.
+   * Called once for a handled delivery whose renewal or acknowledgement has failed for good, so that another consumer
+   * may process the record. An exception stops the worker. Default: a warning.
    */
   onLockLost?: (delivery: Delivery, error: BalsaError) => void;
 }
@@ -45,6 +45,8 @@ export class QueueWorker {
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #receiving = true;
+  /** Calls of `#handleNext` that have not taken their record yet. */
+  #scheduled = 0;
   #failure: { error: unknown } | undefined;
 
   constructor(cluster: Cluster, calls: QueueCalls, handler: QueueHandler, options: WorkOptions) {
@@ -65,7 +67,7 @@ export class QueueWorker {
 
   async run(): Promise<void> {
     const stopListening = onAbort(this.#options.signal, () => this.stop());
-    for (const loop of [this.#receive(), this.#acknowledgeFinished(), this.#renewAndRetry()]) this.#guard(loop);
+    for (const loop of [this.#receive(), this.#acknowledge(), this.#renewAndRetry()]) this.#guard(loop);
     await pause(Infinity, this.#stopping.signal);
     stopListening();
     await pause(this.#shutdownTimeoutMs, this.#ended.signal);
@@ -79,6 +81,8 @@ export class QueueWorker {
 
   stop(): void {
     this.#stopping.abort();
+    this.#records.stopping = true;
+    this.#advance();
   }
 
   async #receive(): Promise<void> {
@@ -90,46 +94,52 @@ export class QueueWorker {
       }
       this.#records.requesting = true;
       try {
-        const deliveries = await this.#calls.receive(this.#records.demand, RECEIVE_WAIT_MS, this.#ended.signal);
+        const deliveries = await this.#calls.receive(this.#records.demand, RECEIVE_WAIT_MS, {
+          signal: this.#ended.signal,
+          concurrent: true,
+        });
         for (const delivery of deliveries) this.#records.add(delivery, now());
         failures = 0;
-        this.#advance();
       } catch (error) {
         if (!(error instanceof BalsaError && error.retriable)) this.#fail(error);
         else if (failures % 60 === 0) this.#cluster.warn(error);
         await pause(Math.min(++failures * TICK_MS, 1_000), signal);
       }
       this.#records.requesting = false;
+      this.#advance();
     }
     this.#receiving = false;
     this.#advance();
   }
 
-  async #handle(held: Held): Promise<void> {
+  async #handleNext(): Promise<void> {
+    this.#scheduled++;
     // Lets renewals and acknowledgements pass between handlers that never wait.
     await setImmediate();
+    this.#scheduled--;
     const startedAt = now();
-    this.#records.finish(held, await this.#outcome(held.delivery), startedAt, now());
+    const held = this.#ended.signal.aborted ? undefined : this.#records.start(startedAt);
+    if (held) this.#records.finish(held, await this.#outcome(held.delivery), startedAt, now());
     this.#advance();
   }
 
-  async #outcome(delivery: Delivery): Promise<Outgoing['outcome']> {
+  async #outcome(delivery: Delivery): Promise<Action> {
     try {
       await this.#handler(delivery);
       return { type: 'accept' };
     } catch (error) {
-      const reason = String(error instanceof Error ? error.message || error.name : error);
+      const reason = reasonOf(error);
       if (error instanceof Reject) return { type: 'reject', reason };
       if (error instanceof RetryAfter) return { type: 'release', reason, delayMs: error.delayMs };
       const message = `The handler failed on ${describe(delivery)}: ${reason}`;
-      this.#cluster.warn(new BalsaError('HANDLER_FAILED', message, { cause: error }));
+      this.#callBack(() => this.#cluster.warn(new BalsaError('HANDLER_FAILED', message, { cause: error })));
       return { type: 'release', reason };
     }
   }
 
-  async #acknowledgeFinished(): Promise<void> {
+  async #acknowledge(): Promise<void> {
     while (!this.#ended.signal.aborted) {
-      const batch = this.#records.takeFinished();
+      const batch = this.#records.takeUnsent();
       await (batch.length > 0 ? this.#send(batch) : this.#nextChange(this.#ended.signal));
     }
   }
@@ -137,6 +147,14 @@ export class QueueWorker {
   /** Retries take this path, so that an unavailable partition does not hold up the outcomes of the others. */
   async #renewAndRetry(): Promise<void> {
     while (!this.#ended.signal.aborted) {
+      this.#advance();
+      const lapsed = this.#records.takeLapsed(now());
+      if (lapsed > 0) {
+        const message =
+          `Returned ${lapsed} records unprocessed, because their locks may have expired. If this repeats, ` +
+          'the network or this process is too slow; raise share.record.lock.duration.ms.';
+        this.#callBack(() => this.#cluster.warn(new BalsaError('TIMEOUT', message)));
+      }
       const batch = this.#records.takeDue(now());
       if (batch.length > 0) await this.#send(batch);
       await pause(TICK_MS, this.#ended.signal);
@@ -144,11 +162,13 @@ export class QueueWorker {
   }
 
   async #send(batch: Outgoing[]): Promise<void> {
-    const acknowledgements = batch.map(({ held, outcome }) => ({ ...outcome, receipt: held.delivery.receipt }));
-    const errors = await this.#calls.acknowledge(acknowledgements, this.#ended.signal);
+    const acknowledgements = batch.map(({ held, action }) => ({ ...action, receipt: held.delivery.receipt }));
+    const { errors, lockMs } = await this.#calls.acknowledge(acknowledgements, this.#ended.signal);
     for (const [index, sent] of batch.entries()) {
       const error = errors[index];
-      if (this.#records.settle(sent, error, this.#calls.lockMs, now())) this.#reportLost(sent.held.delivery, error!);
+      if (this.#records.settle(sent, error, lockMs, now())) {
+        this.#callBack(() => this.#reportLost(sent.held.delivery, error!));
+      }
     }
     this.#advance();
   }
@@ -158,11 +178,21 @@ export class QueueWorker {
     this.#cluster.warn(new BalsaError(error.reason, `Lost the lock of ${describe(delivery)}: ${error.message}`, error));
   }
 
+  /** A failure stops the worker in order, so that the other records keep their outcomes. */
+  #callBack(callback: () => void): void {
+    try {
+      callback();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
   /** Starts what a change of the records allows. */
   #advance(): void {
     if (!this.#receiving && this.#records.size === 0) this.#ended.abort();
     if (this.#ended.signal.aborted) return;
-    for (let held = this.#records.start(); held; held = this.#records.start()) this.#guard(this.#handle(held));
+    this.#records.advance(now());
+    while (this.#scheduled < this.#records.startable) this.#guard(this.#handleNext());
     this.#changed.notifyAll();
   }
 
@@ -188,6 +218,15 @@ export class QueueWorker {
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
   const deadline = now() + ms;
   while (!signal.aborted && now() < deadline) await new Condition().wait(deadline, signal);
+}
+
+/** A handler can throw any value, also one that cannot be converted to a string. */
+function reasonOf(error: unknown): string {
+  try {
+    return String(error instanceof Error ? error.message || error.name : error);
+  } catch {
+    return 'an error without a message';
+  }
 }
 
 function describe({ record, deliveryCount }: Delivery): string {

@@ -4,7 +4,7 @@ import type { Acknowledgement, Delivery } from './delivery.js';
 import { hasReason, type BalsaError } from './errors.js';
 import { QueueStart } from './gen/balsa/v1/queue_pb.js';
 import { checkOptions, checkType, checkTypes, duration, integer, oneOf, type ClientOptions } from './options.js';
-import { QueueCalls } from './queue-calls.js';
+import { checkAcknowledgement, QueueCalls } from './queue-calls.js';
 import { QueueWorker, type QueueHandler, type WorkOptions } from './queue-worker.js';
 import { now } from './sync.js';
 
@@ -51,10 +51,10 @@ export class QueueConsumer implements AsyncDisposable {
     const maxRecords = integer('maxRecords', options.maxRecords ?? 1, 1, MAX_RECORDS);
     const until = now() + duration('waitMs', options.waitMs ?? 0);
     for (;;) {
-      const deliveries = await this.#cluster.retry(this.#cluster.limits({ signal }), () =>
-        this.#calls.receive(maxRecords, Math.max(0, Math.min(Math.ceil(until - now()), MAX_WAIT_MS)), signal),
+      const received = await this.#cluster.retry(this.#cluster.limits({ signal }), () =>
+        this.#calls.receive(maxRecords, Math.max(0, Math.min(Math.ceil(until - now()), MAX_WAIT_MS)), { signal }),
       );
-      if (deliveries.length > 0 || now() >= until) return deliveries;
+      if (received.length > 0 || now() >= until) return received.map(({ delivery }) => delivery);
     }
   }
 
@@ -64,12 +64,12 @@ export class QueueConsumer implements AsyncDisposable {
     if (error) throw error;
   }
 
-  /** Commits up to 10,000 acknowledgements. Resolves to the error of each, or undefined, in order. */
+  /** Commits any number of acknowledgements. Resolves to the error of each, or undefined, in order. */
   async acknowledgeAll(
     acknowledgements: readonly Acknowledgement[],
     options?: Cancellable,
   ): Promise<(BalsaError | undefined)[]> {
-    integer('The number of acknowledgements', acknowledgements.length, 0, MAX_RECORDS);
+    acknowledgements.forEach(checkAcknowledgement);
     const limits = this.#cluster.limits(options);
     const errors: (BalsaError | undefined)[] = [];
     let open = [...acknowledgements.entries()];
@@ -77,7 +77,7 @@ export class QueueConsumer implements AsyncDisposable {
     try {
       await this.#cluster.retry(limits, async () => {
         const batch = open.map(([, acknowledgement]) => acknowledgement);
-        const results = await this.#calls.acknowledge(batch, limits.signal);
+        const { errors: results } = await this.#calls.acknowledge(batch, limits.signal);
         open.forEach(([index], position) => (errors[index] = results[position]));
         open = open.filter(([index]) => errors[index]?.retriable);
         if (open.length > 0) throw results.find((error) => error?.retriable);

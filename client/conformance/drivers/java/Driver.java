@@ -379,6 +379,16 @@ public final class Driver {
                 case "reject" -> throw new RejectException("it is invalid");
                 case "retry" -> throw new RetryAfterException(Duration.ofHours(1), "it is early");
                 case "block" -> unblocked.await();
+                case "slow" -> Thread.sleep(200);
+                case "crash" -> Runtime.getRuntime().halt(1);
+                case "unusual" -> throw new AssertionError("€".repeat(500));
+                case "unprintable" ->
+                    throw new IllegalStateException() {
+                        @Override
+                        public String getMessage() {
+                            throw new UnsupportedOperationException();
+                        }
+                    };
                 default -> {}
             }
         }
@@ -395,12 +405,15 @@ public final class Driver {
             return fields;
         }
 
-        private static Acknowledgement acknowledgement(JsonElement pair) {
-            String receipt = pair.getAsJsonArray().get(0).getAsString();
-            return switch (pair.getAsJsonArray().get(1).getAsString()) {
+        private static Acknowledgement acknowledgement(JsonElement element) {
+            var fields = element.getAsJsonArray();
+            String receipt = fields.get(0).getAsString();
+            String reason = fields.size() > 2 ? fields.get(2).getAsString() : "";
+            return switch (fields.get(1).getAsString()) {
                 case "accept" -> Acknowledgement.accept(receipt);
-                case "release" -> Acknowledgement.release(receipt, "");
-                case "reject" -> Acknowledgement.reject(receipt, "");
+                case "release" -> Acknowledgement.release(receipt, reason);
+                case "reject" -> Acknowledgement.reject(receipt, reason);
+                case "return" -> Acknowledgement.giveBack(receipt);
                 default -> Acknowledgement.renew(receipt);
             };
         }

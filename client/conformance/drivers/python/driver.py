@@ -5,8 +5,10 @@ import base64
 import contextlib
 import json
 import logging
+import os
 import sys
 import threading
+import time
 from concurrent.futures import Future
 from dataclasses import asdict, astuple
 
@@ -260,6 +262,11 @@ class ConsumerDriver:
         await self.client.commit()
 
 
+class Unprintable(Exception):
+    def __str__(self):
+        raise NotImplementedError
+
+
 class QueueDriver:
     def __init__(self, bootstrap, **options):
         self.client = create("QueueConsumer", bootstrap, start="earliest", **options)
@@ -286,6 +293,14 @@ class QueueDriver:
             raise balsa.Reject("it is invalid")
         if value == "retry":
             raise balsa.RetryAfter(3600, "it is early")
+        if value == "crash":
+            os._exit(1)
+        if value == "unusual":
+            raise asyncio.CancelledError("€" * 500)
+        if value == "unprintable":
+            raise Unprintable
+        if value == "slow":
+            return (asyncio if ASYNCIO else time).sleep(0.2)
         return self.unblocked.wait() if value == "block" else None
 
     async def work(self, concurrency):

@@ -119,6 +119,10 @@ function createQueue(options: Json): (command: Json) => Promise<unknown> {
     if (value === 'reject') throw new Reject('it is invalid');
     if (value === 'retry') throw new RetryAfter(3_600_000, 'it is early');
     if (value === 'block') await unblocked;
+    if (value === 'slow') await new Promise((resolve) => setTimeout(resolve, 200));
+    if (value === 'crash') process.exit(1);
+    if (value === 'unusual') throw '€'.repeat(500);
+    if (value === 'unprintable') throw Object.create(null);
   }
   return async (command) => {
     switch (command.op) {
@@ -127,7 +131,7 @@ function createQueue(options: Json): (command: Json) => Promise<unknown> {
           ({ record, receipt, deliveryCount }) => ({ ...consumed(record), receipt, delivery_count: deliveryCount }),
         );
       case 'acknowledge': {
-        const acknowledgements = command.acknowledgements.map(([receipt, type]: string[]) => ({ receipt, type }));
+        const acknowledgements = command.acknowledgements.map(([receipt, type, reason]: string[]) => ({ receipt, type, reason }));
         return (await client.acknowledgeAll(acknowledgements)).map((error) => error?.reason);
       }
       case 'work':

@@ -8,7 +8,7 @@ from typing import Any
 from .. import _queue as blocking
 from .._delivery import Delivery
 from .._errors import BalsaError
-from .._queue_worker import Done, LockLost, UnusableHandler, log_lost_lock
+from .._queue_worker import Done, LockLost, Take, UnusableHandler, log_lost_lock
 from ._client import Client, delegate, with_parameters_of
 from ._workers import Workers, call_soon
 
@@ -37,7 +37,7 @@ class QueueConsumer(Client[blocking.QueueConsumer]):
         """Runs a worker as in balsa.QueueConsumer.work, until it is cancelled or raises a permanent error.
 
         Each handler is a task, and on_lock_lost is a callback of the event loop. A cancellation takes effect when the
-        records that the worker holds are handled and acknowledged. After shutdown_timeout seconds, or a second
+        running handlers have ended and are acknowledged. After shutdown_timeout seconds, or a second
         cancellation, the handlers are cancelled and their locks expire.
         """
         core = await self._creation.result()
@@ -70,27 +70,45 @@ class _Tasks:
         self._handler = handler
         self._loop = asyncio.get_running_loop()
         self._context = contextvars.copy_context()
-        self._running: dict[asyncio.Task[None], Done] = {}
+        self._running: set[asyncio.Task[BaseException | None]] = set()
 
-    def start(self, delivery: Delivery, done: Done) -> None:
-        self._loop.call_soon_threadsafe(self._start, delivery, done, context=self._context)
+    def start(self, take: Take) -> None:
+        self._loop.call_soon_threadsafe(self._start, take, context=self._context)
 
     def end(self) -> None:
         call_soon(self._loop, self._end)
 
-    def _start(self, delivery: Delivery, done: Done) -> None:
-        task = self._loop.create_task(self._handle(delivery))
-        self._running[task] = done
-        task.add_done_callback(self._finish)
+    def _start(self, take: Take) -> None:
+        done: Done | None = None
 
-    async def _handle(self, delivery: Delivery) -> None:
-        result = self._handler(delivery)
-        if not inspect.isawaitable(result):
-            raise UnusableHandler("the handler is not asynchronous; declare it with async def")
-        await result
+        async def handle() -> BaseException | None:
+            nonlocal done
+            if not (job := take()):
+                return None
+            delivery, done = job
+            return await self._handle(delivery)
 
-    def _finish(self, task: "asyncio.Task[None]") -> None:
-        self._running.pop(task)(asyncio.CancelledError() if task.cancelled() else task.exception())
+        def finish(task: "asyncio.Task[BaseException | None]") -> None:
+            self._running.remove(task)
+            if done:
+                done(asyncio.CancelledError() if task.cancelled() else task.result())
+            elif task.cancelled() and not self.ended.is_set():
+                self._start(take)
+
+        task = self._loop.create_task(handle())
+        self._running.add(task)
+        task.add_done_callback(finish)
+
+    async def _handle(self, delivery: Delivery) -> BaseException | None:
+        """Returns the error, because a task that raises SystemExit ends the loop with all other handlers."""
+        try:
+            result = self._handler(delivery)
+            if not inspect.isawaitable(result):
+                raise UnusableHandler("the handler is not asynchronous; declare it with async def")
+            await result
+        except BaseException as error:
+            return error
+        return None
 
     def _end(self) -> None:
         for task in self._running:

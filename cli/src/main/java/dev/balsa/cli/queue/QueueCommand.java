@@ -4,11 +4,13 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "queue",
-        description = "Manages queues (share groups) and their dead letters.",
+        description = "Manages and consumes queues (share groups) and their dead letters.",
         subcommands = {
             CreateCommand.class,
             ListCommand.class,
             DescribeCommand.class,
+            ReceiveCommand.class,
+            WorkCommand.class,
             RedriveCommand.class,
             ResetCommand.class,
             DeleteCommand.class

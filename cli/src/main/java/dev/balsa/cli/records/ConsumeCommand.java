@@ -88,22 +88,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Option(names = "--partition", paramLabel = "N", description = "Read this partition only.")
     private @Nullable Integer partition;
 
-    @Option(
-            names = "--format",
-            paramLabel = "FORMAT",
-            description =
-                    "json, or a template of %%v value, %%k key, %%h headers, %%h{NAME} one header, %%o offset, %%p partition, %%t topic, %%T timestamp (default: one value per line).")
-    private @Nullable String format;
-
-    @Option(
-            names = "--null-value",
-            paramLabel = "TEXT",
-            description = "Print TEXT for a null value, such as a tombstone's (default: nothing).")
-    private String nullValue = "";
+    @Mixin
+    private FormatOptions format = new FormatOptions();
 
     @Override
     public Integer call() throws IOException {
-        RecordPrinter out = printer();
+        RecordPrinter out = format.printer(terminal);
         Map<String, String> options = connection.connect(terminal);
         // An automatic commit could cover records that were not written.
         options.put("enable.auto.commit", "false");
@@ -142,19 +132,6 @@ public final class ConsumeCommand implements Callable<Integer> {
             copy(consumer, out, firstOffset, ends);
         }
         return ExitCode.OK;
-    }
-
-    private RecordPrinter printer() {
-        if (format == null) {
-            return new RecordPrinter(terminal.isJson() ? null : RecordFormat.parse("%v\\n", nullValue));
-        }
-        if (format.equalsIgnoreCase("json")) {
-            return new RecordPrinter(null);
-        }
-        if (terminal.isJson()) {
-            throw new CommandFailure(ExitCode.USAGE, "-o json and --format conflict", "only one of them");
-        }
-        return new RecordPrinter(RecordFormat.parse(format, nullValue));
     }
 
     /**

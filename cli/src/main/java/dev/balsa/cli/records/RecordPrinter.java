@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Writes records to standard output. */
-final class RecordPrinter {
+public final class RecordPrinter {
     private final OutputStream bytes = new StandardOutput();
     private final Writer text = new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
     private final @Nullable RecordFormat template;
@@ -20,7 +20,7 @@ final class RecordPrinter {
         this.template = template;
     }
 
-    void print(ConsumerRecord<byte[], byte[]> record) throws IOException {
+    public void print(ConsumerRecord<byte[], byte[]> record) throws IOException {
         if (template == null) {
             RecordJson.of(record).write(text);
         } else {
@@ -29,7 +29,7 @@ final class RecordPrinter {
     }
 
     /** Fails if any record was not written. */
-    void flush() throws IOException {
+    public void flush() throws IOException {
         text.flush();
     }
 }

@@ -1,12 +1,16 @@
 package dev.balsa.client.queue;
 
 import dev.balsa.proto.v1.AcknowledgeType;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Ends or renews the lock of a {@link Delivery#receipt}. A dead letter carries the first 1,024 bytes of a reason. */
 public final class Acknowledgement {
-    private static final int MAX_REASON_CHARS = 1024;
+    private static final int MAX_REASON_BYTES = 1024;
     private static final Duration MAX_DELAY = Duration.ofDays(7);
 
     private final dev.balsa.proto.v1.Acknowledgement message;
@@ -15,7 +19,7 @@ public final class Acknowledgement {
         var builder = dev.balsa.proto.v1.Acknowledgement.newBuilder()
                 .setReceipt(receipt)
                 .setType(type)
-                .setReason(reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS)));
+                .setReason(truncate(reason));
         if (delay != null) {
             builder.setDelayMs(delay.toMillis());
         }
@@ -42,9 +46,31 @@ public final class Acknowledgement {
         return new Acknowledgement(receipt, AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT, reason, null);
     }
 
+    /** Returns a record that was not processed. It is available at once, and this delivery does not count. */
+    public static Acknowledgement giveBack(String receipt) {
+        return new Acknowledgement(receipt, AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN, "", null);
+    }
+
     /** Starts the lock again. */
     public static Acknowledgement renew(String receipt) {
         return new Acknowledgement(receipt, AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW, "", null);
+    }
+
+    static Acknowledgement start(String receipt) {
+        return new Acknowledgement(receipt, AcknowledgeType.ACKNOWLEDGE_TYPE_START, "", null);
+    }
+
+    private static String truncate(String reason) {
+        if (reason.length() <= MAX_REASON_BYTES / 3) {
+            return reason;
+        }
+        // The encoder stops before the first character that does not fit.
+        CharBuffer characters = CharBuffer.wrap(reason);
+        StandardCharsets.UTF_8
+                .newEncoder()
+                .onMalformedInput(CodingErrorAction.REPLACE)
+                .encode(characters, ByteBuffer.allocate(MAX_REASON_BYTES), true);
+        return reason.substring(0, characters.position());
     }
 
     static Duration checkDelay(Duration delay) {
@@ -55,7 +81,7 @@ public final class Acknowledgement {
     }
 
     boolean isRenewal() {
-        return message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW;
+        return message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW || message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_START;
     }
 
     dev.balsa.proto.v1.Acknowledgement message() {

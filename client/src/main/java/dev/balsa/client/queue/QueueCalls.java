@@ -1,5 +1,6 @@
 package dev.balsa.client.queue;
 
+import com.google.protobuf.CodedOutputStream;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.InterruptedClientException;
 import dev.balsa.client.config.OptionValues;
@@ -7,6 +8,7 @@ import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.TopicNames;
 import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeResponse;
@@ -20,6 +22,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +31,25 @@ import java.util.concurrent.TimeUnit;
 /** Sends each request of a queue once, and moves to another broker after a retriable error. Thread-safe. */
 final class QueueCalls implements AutoCloseable {
     private static final long MIN_ACKNOWLEDGE_TIMEOUT_MS = 1_000;
+    private static final int MAX_ACKNOWLEDGEMENTS = 10_000;
+
+    /** Half of the broker's limit, which leaves room for the other fields. */
+    private static final int MAX_ACKNOWLEDGE_BYTES = 512 << 10;
 
     private final BrokerChannels channels;
     private final QueueRoute route;
     private final ReceiveRequest queue;
     private final long requestTimeoutMs;
     private volatile int lockMs = 30_000;
+
+    /** @param lockedAtMs on the client's clock; the lock lasts at least its duration from then */
+    record Received(Delivery delivery, boolean runAlone, long lockedAtMs) {}
+
+    /**
+     * @param errors of each acknowledgement, in order; may be that of a whole request
+     * @param lockMs how long the renewed locks last at least, from the start of the call
+     */
+    record Acknowledged(List<Optional<BalsaException>> errors, int lockMs) {}
 
     QueueCalls(OptionValues options, String topic, ChannelFactory factory) {
         TopicNames.check(topic);
@@ -58,43 +74,71 @@ final class QueueCalls implements AutoCloseable {
         return error.isRetriable() && !error.reason().equals("UNKNOWN_TOPIC");
     }
 
-    /** Returns the group's lock duration as last reported. */
-    int lockMs() {
-        return lockMs;
-    }
-
-    List<Delivery> receive(int maxRecords, int waitMs) {
+    /** @param concurrent whether the caller holds other records meanwhile, and so honors {@code run_alone} */
+    List<Received> receive(int maxRecords, int waitMs, boolean concurrent) {
         ReceiveRequest request =
-                queue.toBuilder().setMaxRecords(maxRecords).setWaitMs(waitMs).build();
+                queue.toBuilder().setMaxRecords(maxRecords).setWaitMs(waitMs).setConcurrent(concurrent).build();
+        String endpoint = route.endpoint();
+        long sentAtMs = ClientClock.SYSTEM.nowMs();
         ReceiveResponse response =
-                call(route.endpoint(), QueueServiceGrpc.getReceiveMethod(), request, waitMs + requestTimeoutMs);
+                call(endpoint, QueueServiceGrpc.getReceiveMethod(), request, waitMs + requestTimeoutMs);
         observeLock(response.getLockMs());
         return response.getDeliveriesList().stream()
-                .map(message -> Delivery.of(queue.getTopic(), message, response.getLockMs()))
+                .map(message -> new Received(
+                        Delivery.of(queue.getTopic(), message, response.getLockMs()),
+                        message.getRunAlone(),
+                        sentAtMs + response.getWaitedMs()))
                 .toList();
     }
 
-    /** Returns the error of each acknowledgement, which may be that of the whole request. */
-    List<Optional<BalsaException>> acknowledge(List<Acknowledgement> acknowledgements) {
+    /** Sends as many requests as the broker's limits require. If one fails, the rest fail with it, unsent. */
+    Acknowledged acknowledge(List<Acknowledgement> acknowledgements) {
+        List<Optional<BalsaException>> errors = new ArrayList<>();
+        int shortestLockMs = 0;
+        for (AcknowledgeRequest request : divide(acknowledgements)) {
+            // Leaves time to get past a frozen broker before the locks expire.
+            long timeoutMs = Math.min(requestTimeoutMs, Math.max(MIN_ACKNOWLEDGE_TIMEOUT_MS, lockMs / 6));
+            String endpoint = route.endpoint();
+            AcknowledgeResponse response;
+            try {
+                response = call(endpoint, QueueServiceGrpc.getAcknowledgeMethod(), request, timeoutMs);
+            } catch (BalsaException e) {
+                errors.addAll(Collections.nCopies(acknowledgements.size() - errors.size(), Optional.of(e)));
+                break;
+            }
+            observeLock(response.getLockMs());
+            if (response.getLockMs() > 0 && (shortestLockMs == 0 || response.getLockMs() < shortestLockMs)) {
+                shortestLockMs = response.getLockMs();
+            }
+            List<Optional<BalsaException>> results =
+                    response.getResultsList().stream().map(QueueCalls::error).toList();
+            if (results.stream().flatMap(Optional::stream).anyMatch(QueueCalls::shouldRetry)) {
+                // This broker may be cut off from the leader.
+                route.avoid(endpoint);
+            }
+            errors.addAll(results);
+        }
+        return new Acknowledged(errors, shortestLockMs);
+    }
+
+    private List<AcknowledgeRequest> divide(List<Acknowledgement> acknowledgements) {
+        List<AcknowledgeRequest> requests = new ArrayList<>();
         AcknowledgeRequest.Builder request = AcknowledgeRequest.newBuilder().setGroup(queue.getGroup());
-        acknowledgements.forEach(acknowledgement -> request.addAcknowledgements(acknowledgement.message()));
-        // Leaves time to get past a frozen broker before the locks expire.
-        long timeoutMs = Math.min(requestTimeoutMs, Math.max(MIN_ACKNOWLEDGE_TIMEOUT_MS, lockMs / 6));
-        String endpoint = route.endpoint();
-        AcknowledgeResponse response;
-        try {
-            response = call(endpoint, QueueServiceGrpc.getAcknowledgeMethod(), request.build(), timeoutMs);
-        } catch (BalsaException e) {
-            return Collections.nCopies(acknowledgements.size(), Optional.of(e));
+        long requestBytes = 0;
+        for (Acknowledgement acknowledgement : acknowledgements) {
+            int bytes = CodedOutputStream.computeMessageSize(
+                    AcknowledgeRequest.ACKNOWLEDGEMENTS_FIELD_NUMBER, acknowledgement.message());
+            if (request.getAcknowledgementsCount() == MAX_ACKNOWLEDGEMENTS
+                    || (requestBytes > 0 && requestBytes + bytes > MAX_ACKNOWLEDGE_BYTES)) {
+                requests.add(request.build());
+                request.clearAcknowledgements();
+                requestBytes = 0;
+            }
+            request.addAcknowledgements(acknowledgement.message());
+            requestBytes += bytes;
         }
-        observeLock(response.getLockMs());
-        List<Optional<BalsaException>> errors =
-                response.getResultsList().stream().map(QueueCalls::error).toList();
-        if (errors.stream().flatMap(Optional::stream).anyMatch(QueueCalls::shouldRetry)) {
-            // This broker may be cut off from the leader.
-            route.avoid(endpoint);
-        }
-        return errors;
+        requests.add(request.build());
+        return requests;
     }
 
     private static Optional<BalsaException> error(AcknowledgeResult result) {

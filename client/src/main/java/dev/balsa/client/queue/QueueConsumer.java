@@ -93,7 +93,8 @@ public final class QueueConsumer implements AutoCloseable {
         long deadlineMs = nowMs() + apiTimeoutMs;
         for (int attempt = 1; ; attempt++) {
             try {
-                return calls.receive(maxRecords, (int) Math.max(0, Math.min(MAX_WAIT_MS, untilMs - nowMs())));
+                int waitMs = (int) Math.max(0, Math.min(MAX_WAIT_MS, untilMs - nowMs()));
+                return calls.receive(maxRecords, waitMs, /* concurrent= */ false).stream().map(QueueCalls.Received::delivery).toList();
             } catch (BalsaException e) {
                 if (!QueueCalls.shouldRetry(e) || !backOff(attempt, deadlineMs)) {
                     throw e;
@@ -115,12 +116,11 @@ public final class QueueConsumer implements AutoCloseable {
     }
 
     /**
-     * Commits up to 10,000 acknowledgements, each of which succeeds or fails on its own.
+     * Commits any number of acknowledgements, each of which succeeds or fails on its own.
      *
      * @return the error of each, in order; empty for those that succeeded
      */
     public List<Optional<BalsaException>> acknowledge(List<Acknowledgement> acknowledgements) {
-        checkRange("the number of acknowledgements", acknowledgements.size(), 0, MAX_RECORDS);
         long deadlineMs = nowMs() + apiTimeoutMs;
         List<Optional<BalsaException>> errors =
                 new ArrayList<>(Collections.nCopies(acknowledgements.size(), Optional.empty()));
@@ -128,7 +128,7 @@ public final class QueueConsumer implements AutoCloseable {
         for (int failures = 0; !open.isEmpty() && (failures == 0 || backOff(failures, deadlineMs)); failures++) {
             var results = calls.acknowledge(
                             open.stream().map(acknowledgements::get).toList())
-                    .iterator();
+                    .errors().iterator();
             open.forEach(index -> errors.set(index, results.next()));
             open = open.stream()
                     .filter(index ->

@@ -11,15 +11,25 @@ public interface QueueHandler {
      *
      * @throws RejectException to dead-letter it
      * @throws RetryAfterException to release it with a delay
-     * @throws Exception to release it with the group's backoff, and with the message as the reason
+     * @throws ReleaseException to release it with the group's backoff
+     * @throws StopWorkerException to return it and stop the worker
+     * @throws Exception to log a warning and release it, with the message as the reason. So does an {@link Error}; an
+     *     {@link OutOfMemoryError} or another failure of the JVM also stops the worker.
      */
     void handle(Delivery delivery) throws Exception;
 
     /**
-     * Reports, once per delivery, that its renewal or acknowledgement has failed for good, so that another consumer may
-     * process the record. {@link #handle} may still be running. Must not block; an exception stops the worker.
+     * Reports, once per handled delivery, that its renewal or acknowledgement has failed for good, so that another
+     * consumer may process the record. {@link #handle} may still be running. Must not block; an exception stops the
+     * worker.
      */
     default void onLockLost(Delivery delivery, BalsaException cause) {
         LoggerFactory.getLogger(QueueWorker.class).warn("Lost the lock of {}: {}", delivery, cause.getMessage());
     }
+
+    /**
+     * Called about once a second while the worker holds no record and the queue has none available. Must not block; an
+     * exception stops the worker.
+     */
+    default void onIdle() {}
 }

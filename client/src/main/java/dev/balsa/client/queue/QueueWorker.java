@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
  * Runs a {@link QueueHandler} for each record of a queue, and renews the locks meanwhile. It outlasts broker outages,
  * and stops on a permanent error, such as a denied or deleted topic. Thread-safe.
  *
- * <p>The worker prefetches about 50 ms of work. If the handlers stall, it releases first deliveries that have waited
- * for a second.
+ * <p>The worker prefetches about 50 ms of work. It returns records that have waited a second for a handler, or whose
+ * locks may have expired, which uses up no delivery. A record whose last delivery ended in a crash runs once more,
+ * alone, so that only the record that causes the crashes is dead-lettered.
  */
 public final class QueueWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QueueWorker.class);
@@ -48,8 +49,8 @@ public final class QueueWorker implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
 
     private final Condition hasDemand = lock.newCondition();
-    private final Condition hasWaiting = lock.newCondition();
-    private final Condition hasFinished = lock.newCondition();
+    private final Condition canStart = lock.newCondition();
+    private final Condition hasUnsent = lock.newCondition();
     private final HeldRecords records;
     private boolean receiving = true;
     private @Nullable BalsaException failure;
@@ -69,12 +70,12 @@ public final class QueueWorker implements AutoCloseable {
         for (int i = 0; i < concurrency; i++) {
             spawn("handler-" + i, this::handleRecords);
         }
-        spawn("acknowledger", this::acknowledgeFinished);
+        spawn("acknowledger", this::acknowledge);
         spawn("renewer", this::renewAndRetry);
         spawn("receiver", this::receiveRecords);
     }
 
-    /** Stops receiving, and returns at once. The worker ends when its records are handled and acknowledged. */
+    /** Starts no more handlers, and does not block. The worker ends when the running ones are acknowledged. */
     public void stop() {
         update(stopping::countDown);
     }
@@ -129,11 +130,15 @@ public final class QueueWorker implements AutoCloseable {
                 break;
             }
             try {
-                List<Delivery> deliveries = calls.receive(demand, RECEIVE_WAIT_MS);
+                boolean wasEmpty = locked(records::size) == 0;
+                List<QueueCalls.Received> deliveries = calls.receive(demand, RECEIVE_WAIT_MS, /* concurrent= */ true);
                 update(() -> deliveries.forEach(delivery -> {
                     records.add(delivery, nowMs());
-                    hasWaiting.signal();
+                    canStart.signal();
                 }));
+                if (wasEmpty && deliveries.isEmpty()) {
+                    callBack(handler::onIdle);
+                }
                 failures = 0;
             } catch (BalsaException e) {
                 if (!QueueCalls.shouldRetry(e)) {
@@ -155,21 +160,15 @@ public final class QueueWorker implements AutoCloseable {
     }
 
     private void handleRecords() {
-        while (true) {
-            HeldRecords.Held held = when(hasWaiting, records::hasWaiting, records::start);
-            if (held == null) {
-                return;
+        while (!hasEnded()) {
+            HeldRecords.Held held = when(canStart, records::canStart, () -> records.start(nowMs()));
+            if (held != null) {
+                long startedAtMs = nowMs();
+                Acknowledgement outcome = handle(held.delivery);
+                // An interrupt that one record leaves behind must not fail the next.
+                Thread.interrupted();
+                update(() -> records.finish(held, outcome, startedAtMs, nowMs()));
             }
-            long startedAtMs = nowMs();
-            Acknowledgement outcome = handle(held.delivery);
-            // An interrupt that one record leaves behind must not fail the next.
-            Thread.interrupted();
-            update(() -> {
-                if (!records.hasFinished()) {
-                    hasFinished.signal();
-                }
-                records.finish(held, outcome, startedAtMs, nowMs());
-            });
         }
     }
 
@@ -181,9 +180,28 @@ public final class QueueWorker implements AutoCloseable {
             return Acknowledgement.reject(delivery.receipt(), reason(e));
         } catch (RetryAfterException e) {
             return Acknowledgement.release(delivery.receipt(), reason(e), e.delay());
-        } catch (Exception | StackOverflowError e) {
-            LOG.warn("The handler failed on {}", delivery, e);
+        } catch (ReleaseException e) {
             return Acknowledgement.release(delivery.receipt(), reason(e));
+        } catch (StopWorkerException e) {
+            stop();
+            return Acknowledgement.giveBack(delivery.receipt());
+        } catch (Throwable e) {
+            if (e instanceof VirtualMachineError && !(e instanceof StackOverflowError)) {
+                // More records could fail through no fault of their own.
+                fail(internal(e));
+            }
+            return Acknowledgement.release(delivery.receipt(), report(delivery, e));
+        }
+    }
+
+    /** Logs a handler's failure, and returns its reason. */
+    private static String report(Delivery delivery, Throwable error) {
+        try {
+            LOG.warn("The handler failed on {}", delivery, error);
+            return reason(error);
+        } catch (RuntimeException | StackOverflowError e) {
+            LOG.warn("The handler failed on {} with a {} that cannot be printed", delivery, error.getClass().getName());
+            return error.getClass().getName();
         }
     }
 
@@ -191,20 +209,27 @@ public final class QueueWorker implements AutoCloseable {
         return Objects.requireNonNullElse(error.getMessage(), error.getClass().getName());
     }
 
-    private void acknowledgeFinished() throws InterruptedException {
+    private void acknowledge() throws InterruptedException {
         while (true) {
             // While the handlers have work in stock, a larger batch delays none of them.
-            Long lingerMs = when(hasFinished, records::hasFinished, () -> records.hasWaiting() ? LINGER_MS : 0);
+            Long lingerMs = when(hasUnsent, records::hasUnsent, () -> records.canStart() ? LINGER_MS : 0);
             if (lingerMs == null || ended.await(lingerMs, TimeUnit.MILLISECONDS)) {
                 return;
             }
-            send(locked(records::takeFinished));
+            send(locked(records::takeUnsent));
         }
     }
 
     /** Retries take this path, so that an unavailable partition does not hold up the outcomes of the others. */
     private void renewAndRetry() throws InterruptedException {
         while (!ended.await(TICK_MS, TimeUnit.MILLISECONDS)) {
+            int lapsed = locked(() -> records.takeLapsed(nowMs()));
+            if (lapsed > 0) {
+                LOG.warn(
+                        "Returned {} records unprocessed, because their locks may have expired. If this repeats, the"
+                                + " network or this process is too slow; raise share.record.lock.duration.ms",
+                        lapsed);
+            }
             send(locked(() -> records.takeDue(nowMs())));
         }
     }
@@ -213,18 +238,30 @@ public final class QueueWorker implements AutoCloseable {
         if (batch.isEmpty()) {
             return;
         }
-        var errors = calls.acknowledge(batch.stream()
-                        .map(HeldRecords.Outgoing::acknowledgement)
-                        .toList())
-                .iterator();
+        QueueCalls.Acknowledged result =
+                calls.acknowledge(batch.stream().map(HeldRecords.Outgoing::acknowledgement).toList());
+        var errors = result.errors().iterator();
         update(() -> {
             for (HeldRecords.Outgoing sent : batch) {
                 BalsaException error = errors.next().orElse(null);
-                if (records.settle(sent, error, calls.lockMs(), nowMs()) && !hasEnded()) {
-                    handler.onLockLost(sent.held().delivery, Objects.requireNonNull(error));
+                if (records.settle(sent, error, result.lockMs(), nowMs()) && !hasEnded()) {
+                    callBack(() -> handler.onLockLost(sent.held().delivery, Objects.requireNonNull(error)));
                 }
             }
         });
+    }
+
+    /** A failure stops the worker in order, so that the other records keep their outcomes. */
+    private void callBack(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RuntimeException | Error e) {
+            fail(internal(e));
+        }
+    }
+
+    private static BalsaException internal(Throwable cause) {
+        return new BalsaException("INTERNAL", "the worker failed: " + cause, false, false, cause);
     }
 
     private void spawn(String name, Loop loop) {
@@ -232,7 +269,7 @@ public final class QueueWorker implements AutoCloseable {
             try {
                 loop.run();
             } catch (InterruptedException | RuntimeException | Error e) {
-                fail(new BalsaException("INTERNAL", "the worker failed: " + e, false, false, e));
+                fail(internal(e));
                 abort();
             }
         };
@@ -275,32 +312,26 @@ public final class QueueWorker implements AutoCloseable {
         }
     }
 
-    /** Makes a change under the lock, and wakes the threads that it concerns. */
     private void update(Runnable change) {
-        lock.lock();
-        try {
+        locked(() -> {
             change.run();
-            if (!receiving && records.size() == 0) {
-                ended.countDown();
-            }
-            if (hasEnded()) {
-                List.of(hasDemand, hasWaiting, hasFinished).forEach(Condition::signalAll);
-            } else if (isStopping() || records.demand() > 0) {
-                hasDemand.signal();
-            }
-        } finally {
-            lock.unlock();
-        }
+            return true;
+        });
     }
 
     /** Runs the action under the lock as soon as it is ready. Returns null if the worker ends first. */
-    private <T> @Nullable T when(Condition condition, BooleanSupplier ready, Supplier<T> action) {
+    private <T> @Nullable T when(Condition condition, BooleanSupplier ready, Supplier<@Nullable T> action) {
         lock.lock();
         try {
             while (!hasEnded() && !ready.getAsBoolean()) {
                 condition.awaitUninterruptibly();
             }
-            return hasEnded() ? null : action.get();
+            if (hasEnded()) {
+                return null;
+            }
+            T result = action.get();
+            advance();
+            return result;
         } finally {
             lock.unlock();
         }
@@ -309,9 +340,35 @@ public final class QueueWorker implements AutoCloseable {
     private <T> T locked(Supplier<T> action) {
         lock.lock();
         try {
-            return action.get();
+            T result = action.get();
+            advance();
+            return result;
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Follows each action under the lock, and wakes the threads that have work. */
+    private void advance() {
+        if (isStopping()) {
+            records.stop();
+        }
+        records.advance(nowMs());
+        if (!receiving && records.size() == 0) {
+            ended.countDown();
+        }
+        if (hasEnded()) {
+            List.of(hasDemand, canStart, hasUnsent).forEach(Condition::signalAll);
+            return;
+        }
+        if (isStopping() || records.demand() > 0) {
+            hasDemand.signal();
+        }
+        if (records.canStart()) {
+            canStart.signal();
+        }
+        if (records.hasUnsent()) {
+            hasUnsent.signal();
         }
     }
 

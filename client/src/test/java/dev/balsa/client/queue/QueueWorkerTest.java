@@ -99,6 +99,23 @@ class QueueWorkerTest {
                     OutOfMemoryError.class,
                     assertThrows(BalsaException.class, worker::await).getCause());
         }
+        assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE), acknowledged);
+    }
+
+    @Test
+    void handlerCanStopTheWorkerWithoutUsingUpADelivery() {
+        try (QueueWorker worker = queue.work(1, delivery -> {
+            throw new StopWorkerException();
+        })) {
+            worker.await();
+        }
+        assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN), acknowledged);
+    }
+
+    @Test
+    void reasonEndsWithAWholeCharacter() {
+        String reason = "x" + "😀".repeat(300);
+        assertEquals("x" + "😀".repeat(255), Acknowledgement.reject("r", reason).message().getReason());
     }
 
     /** Removes the short deadline from the calls that get a response, so that a slow machine cannot miss it. */

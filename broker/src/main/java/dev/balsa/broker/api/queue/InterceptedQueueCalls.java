@@ -15,11 +15,18 @@ import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** Shows Receive and Acknowledge calls to the interceptor of the broker that the client has called. */
 record InterceptedQueueCalls(Interception interception, DeliveryDependencies shared) {
+    /** Workers send these on their own, so a fault that is meant for a handler's outcome must not be spent on them. */
+    private static final Set<AcknowledgeType> NO_OUTCOMES = Set.of(
+            AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW,
+            AcknowledgeType.ACKNOWLEDGE_TYPE_START,
+            AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN);
+
     CompletableFuture<ReceiveResponse> receive(
             RequestContext context, ReceiveRequest request, Futures.Start<ReceiveResponse> serve) {
         if (!interception.isEnabled()) {
@@ -34,8 +41,7 @@ record InterceptedQueueCalls(Interception interception, DeliveryDependencies sha
             RequestContext context, AcknowledgeRequest request, Futures.Start<AcknowledgeResponse> serve) {
         if (!interception.isEnabled()
                 || Interception.isForwarded(context)
-                || request.getAcknowledgementsList().stream()
-                        .allMatch(each -> each.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)) {
+                || request.getAcknowledgementsList().stream().allMatch(each -> NO_OUTCOMES.contains(each.getType()))) {
             return Futures.attempt(serve);
         }
         Receipts receipts = shared.receipts(request.getGroup());
