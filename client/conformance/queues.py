@@ -155,6 +155,7 @@ def prefetching_retries(t, queue, count):
     until(lambda: not counts(t).delayed, "the backoff ends")
     queue.work(concurrency=1)
     until(lambda: "block" in dict(queue.progress()["started"]), "the handler blocks")
+    until(lambda: counts(t).accepted == 2, "the first records are accepted")
     return other
 
 
@@ -191,6 +192,21 @@ def test_queue_worker_starts_no_expired_record(t):
     forward.recover()
     until(lambda: queue.progress()["lost"], "the worker reports the lock of the running record")
     equal([value for value, _ in shut_down(queue)["started"]], ["quick", "quick", "block"])
+
+
+def test_queue_worker_starts_no_record_of_a_late_response(t):
+    t.topic()
+    configure(t, {"share.record.lock.duration.ms": 1_000})
+    t.fill(["quick"])
+    queue, other = queue_of(t), queue_of(t, t.other_driver)
+    queue.work(concurrency=1)
+    until(lambda: queue.progress()["started"] and counts(t).accepted, "the worker waits for more")
+    with t.driver.frozen():
+        t.fill(["late"])
+        other.acknowledge(acknowledgements=[[receive(other, 1)[0]["receipt"], "accept"]])
+    t.fill(["next"])
+    until(lambda: "next" in dict(queue.progress()["started"]), "the worker goes on")
+    assert "late" not in dict(shut_down(queue)["started"])
 
 
 def test_queue_worker_keeps_only_the_records_that_it_works_on(t):

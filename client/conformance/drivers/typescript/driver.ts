@@ -131,7 +131,11 @@ function createQueue(options: Json): (command: Json) => Promise<unknown> {
           ({ record, receipt, deliveryCount }) => ({ ...consumed(record), receipt, delivery_count: deliveryCount }),
         );
       case 'acknowledge': {
-        const acknowledgements = command.acknowledgements.map(([receipt, type, reason]: string[]) => ({ receipt, type, reason }));
+        const acknowledgements = command.acknowledgements.map(([receipt, type, reason]: string[]) => ({
+          receipt,
+          type,
+          reason,
+        }));
         return (await client.acknowledgeAll(acknowledgements)).map((error) => error?.reason);
       }
       case 'work':

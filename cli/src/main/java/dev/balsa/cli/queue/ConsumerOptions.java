@@ -68,7 +68,8 @@ final class ConsumerOptions {
         Map<String, String> options = connection.connect(terminal);
         options.put(QueueConsumerConfig.GROUP_ID_CONFIG, group);
         if (from != QueueAdmin.Start.DEFAULT) {
-            options.put(QueueConsumerConfig.AUTO_OFFSET_RESET_CONFIG, from.name().toLowerCase(Locale.ROOT));
+            options.put(
+                    QueueConsumerConfig.AUTO_OFFSET_RESET_CONFIG, from.name().toLowerCase(Locale.ROOT));
         }
         return new QueueConsumer(options, topic);
     }

@@ -88,7 +88,8 @@ final class ProcessHandler implements QueueHandler {
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "cannot start " + command.getFirst() + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                    "cannot start " + command.getFirst() + ": "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
                     "the path of an executable file, or sh -c '...' for a shell command");
         }
     }

@@ -63,7 +63,8 @@ final class WorkCommand implements Callable<Integer> {
         Duration timeout = Duration.ofSeconds(shutdownSeconds);
         var handler = new ProcessHandler(command, options.group(), terminal::progress);
         try (QueueConsumer queue = options.connect(terminal)) {
-            long count = new WorkerRun(options, handler).run(queue, concurrency, () -> handler.shutDown(timeout), timeout);
+            long count =
+                    new WorkerRun(options, handler).run(queue, concurrency, () -> handler.shutDown(timeout), timeout);
             terminal.progress(count + " records");
         }
         return ExitCode.OK;

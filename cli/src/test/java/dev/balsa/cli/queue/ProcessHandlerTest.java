@@ -40,7 +40,8 @@ class ProcessHandlerTest {
 
     @Test
     void noRecordKeepsTheCommandFromStarting() throws Exception {
-        for (byte[] key : List.of(new byte[] {0}, new byte[] {-1}, "x".repeat(1 << 20).getBytes(UTF_8))) {
+        for (byte[] key :
+                List.of(new byte[] {0}, new byte[] {-1}, "x".repeat(1 << 20).getBytes(UTF_8))) {
             Delivery delivery = delivery(key, LARGE);
             for (int i = 0; i < 1_000; i++) {
                 delivery.record().headers().add("a=\0" + i, "x".repeat(10_000).getBytes(UTF_8));
@@ -84,11 +85,14 @@ class ProcessHandlerTest {
             handler.shutDown(Duration.ZERO);
             assertEquals(-1, output.read());
         }
-        assertInstanceOf(StopWorkerException.class, assertThrows(ExecutionException.class, handling::get).getCause());
+        assertInstanceOf(
+                StopWorkerException.class,
+                assertThrows(ExecutionException.class, handling::get).getCause());
     }
 
     private ProcessHandler shell(String script) {
-        return new ProcessHandler(List.of("sh", "-c", "cd \"$0\"; " + script, directory.toString()), "workers", _ -> {});
+        return new ProcessHandler(
+                List.of("sh", "-c", "cd \"$0\"; " + script, directory.toString()), "workers", _ -> {});
     }
 
     private static Delivery delivery(byte[] key, byte[] value) {

@@ -81,7 +81,8 @@ public final class Acknowledgement {
     }
 
     boolean isRenewal() {
-        return message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW || message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_START;
+        return message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW
+                || message.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_START;
     }
 
     dev.balsa.proto.v1.Acknowledgement message() {

@@ -76,8 +76,11 @@ final class QueueCalls implements AutoCloseable {
 
     /** @param concurrent whether the caller holds other records meanwhile, and so honors {@code run_alone} */
     List<Received> receive(int maxRecords, int waitMs, boolean concurrent) {
-        ReceiveRequest request =
-                queue.toBuilder().setMaxRecords(maxRecords).setWaitMs(waitMs).setConcurrent(concurrent).build();
+        ReceiveRequest request = queue.toBuilder()
+                .setMaxRecords(maxRecords)
+                .setWaitMs(waitMs)
+                .setConcurrent(concurrent)
+                .build();
         String endpoint = route.endpoint();
         long sentAtMs = ClientClock.SYSTEM.nowMs();
         ReceiveResponse response =

@@ -94,7 +94,9 @@ public final class QueueConsumer implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             try {
                 int waitMs = (int) Math.max(0, Math.min(MAX_WAIT_MS, untilMs - nowMs()));
-                return calls.receive(maxRecords, waitMs, /* concurrent= */ false).stream().map(QueueCalls.Received::delivery).toList();
+                return calls.receive(maxRecords, waitMs, /* concurrent= */ false).stream()
+                        .map(QueueCalls.Received::delivery)
+                        .toList();
             } catch (BalsaException e) {
                 if (!QueueCalls.shouldRetry(e) || !backOff(attempt, deadlineMs)) {
                     throw e;
@@ -128,7 +130,8 @@ public final class QueueConsumer implements AutoCloseable {
         for (int failures = 0; !open.isEmpty() && (failures == 0 || backOff(failures, deadlineMs)); failures++) {
             var results = calls.acknowledge(
                             open.stream().map(acknowledgements::get).toList())
-                    .errors().iterator();
+                    .errors()
+                    .iterator();
             open.forEach(index -> errors.set(index, results.next()));
             open = open.stream()
                     .filter(index ->

@@ -200,7 +200,10 @@ public final class QueueWorker implements AutoCloseable {
             LOG.warn("The handler failed on {}", delivery, error);
             return reason(error);
         } catch (RuntimeException | StackOverflowError e) {
-            LOG.warn("The handler failed on {} with a {} that cannot be printed", delivery, error.getClass().getName());
+            LOG.warn(
+                    "The handler failed on {} with a {} that cannot be printed",
+                    delivery,
+                    error.getClass().getName());
             return error.getClass().getName();
         }
     }
@@ -238,8 +241,8 @@ public final class QueueWorker implements AutoCloseable {
         if (batch.isEmpty()) {
             return;
         }
-        QueueCalls.Acknowledged result =
-                calls.acknowledge(batch.stream().map(HeldRecords.Outgoing::acknowledgement).toList());
+        QueueCalls.Acknowledged result = calls.acknowledge(
+                batch.stream().map(HeldRecords.Outgoing::acknowledgement).toList());
         var errors = result.errors().iterator();
         update(() -> {
             for (HeldRecords.Outgoing sent : batch) {

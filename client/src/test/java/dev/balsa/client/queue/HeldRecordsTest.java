@@ -155,6 +155,7 @@ class HeldRecordsTest {
     void hungHandlersPauseTheWorkerForOneLockDurationEach() {
         start("hung");
         add("alone", true);
+        assertEquals(List.of(), confirmAt(0));
         assertEquals(List.of("RENEW hung", "RENEW alone"), confirmAt(20_000));
         assertEquals(List.of(), confirmAt(29_999));
         assertTrue(confirmAt(30_000).contains("START alone"));
@@ -185,6 +186,7 @@ class HeldRecordsTest {
         records = new HeldRecords(/* concurrency= */ 1, /* retryForMs= */ 60_000);
         start("hung");
         add("alone", true);
+        confirmAt(0);
         confirmAt(20_000);
         assertEquals(List.of("RETURN alone", "RENEW hung"), confirmAt(30_000));
         assertEquals(0, records.demand());

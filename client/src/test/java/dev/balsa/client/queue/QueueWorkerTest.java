@@ -115,7 +115,9 @@ class QueueWorkerTest {
     @Test
     void reasonEndsWithAWholeCharacter() {
         String reason = "x" + "😀".repeat(300);
-        assertEquals("x" + "😀".repeat(255), Acknowledgement.reject("r", reason).message().getReason());
+        assertEquals(
+                "x" + "😀".repeat(255),
+                Acknowledgement.reject("r", reason).message().getReason());
     }
 
     /** Removes the short deadline from the calls that get a response, so that a slow machine cannot miss it. */

@@ -167,10 +167,32 @@ class CommandLineTest {
         contains(json("queue reset workers jobs --to 2 --yes"), "\"old_start_offset\":0,\"new_start_offset\":2");
         contains(json("queue describe workers"), "\"backlog\":1,");
         assertEquals("0", field(json("queue redrive workers"), "redriven"));
+        consumeQueue();
         json("queue delete workers --yes");
         assertEquals("[]", json("queue list").strip());
         json("topic delete jobs --yes");
         json("topic delete failed --yes");
+    }
+
+    private void consumeQueue() throws IOException {
+        json("produce jobs -f " + file("4\n5\n6\n"));
+        json("config alter --group workers --set share.delivery.count.limit=2");
+        for (int i = 0; i < 3; i++) {
+            assertEquals(
+                    ExitCode.FAILED,
+                    run("queue work workers jobs /no/such/command").exitCode());
+        }
+        assertEquals("3", field(json("queue receive workers jobs -n 1"), "value"));
+        assertEquals("4\n", text("queue receive workers jobs -n 1 --ack reject"));
+        // Its output is that of the command.
+        text("queue work workers jobs --wait 3s --concurrency 2 grep 7");
+        markTested("queue work");
+        contains(json("queue describe workers"), "\"accepted\":1,\"dead_lettered\":3,");
+        contains(text("consume failed --from earliest --until-end --format %h"), "exit code 1");
+        json("queue redrive workers");
+        text("queue work workers jobs -n 3 true");
+        assertEquals("", text("queue receive workers jobs --wait 0 --ack none"));
+        contains(json("queue describe workers jobs"), "\"accepted\":4,");
     }
 
     private void backups() {
