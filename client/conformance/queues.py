@@ -135,7 +135,9 @@ def test_queue_worker_gives_up_only_the_record_that_ends_its_process(t):
     queue = queue_of(t)
     # Leaves each record one delivery, so that one crash would use up those of the neighbors.
     queue.acknowledge(acknowledgements=[[each["receipt"], "release"] for each in receive(queue, len(values))])
-    while counts(t).backlog:
+    for _ in range(10):
+        if not counts(t).backlog:
+            break
         with t.driver.another() as driver:
             worker = queue_of(t, driver)
             # The process may end before it has responded.
