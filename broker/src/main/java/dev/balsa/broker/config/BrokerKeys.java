@@ -185,6 +185,12 @@ public final class BrokerKeys {
             "128MiB",
             "Heap for the keys of one compaction pass, about 20 bytes each; at most a quarter of the heap is used. "
                     + "A partition with more new keys takes several passes.");
+    public static final ConfigKey<Integer> CLEANER_QUEUE_STATE_BYTES = key(
+            "log.cleaner.queue.state.bytes",
+            ConfigType.bytes(0, Integer.MAX_VALUE),
+            "0",
+            "Superseded queue state that a partition keeps in its segments before the cleaner removes it. 0 means four "
+                    + "times the size of its records, at most retention.bytes and at least 4 MiB.");
     public static final ConfigKey<Integer> CLEANER_BYTES_PER_SECOND = key(
             "log.cleaner.io.max.bytes.per.second",
             ConfigType.bytes(1 << 10, Integer.MAX_VALUE),

@@ -37,6 +37,8 @@ public enum RareBranch {
     CLOCK_JUMP_IN_DOUBT,
     /** A leader abandons a removal of records, because its options or its term may be outdated. */
     REMOVAL_ABANDONED,
+    /** A leader has the cleaner copy records, so that the queue state between them leaves the disk. */
+    QUEUE_STATE_REMOVED,
     /** A leader reads back the object of a segment, and finds it corrupt. */
     UPLOAD_VERIFICATION_FAILED,
     DEAD_LETTER_RETRIED

@@ -194,8 +194,9 @@ public final class PartitionReplica implements TransactionParticipant {
                 log,
                 control,
                 dependencies.retention(),
-                (policy, time) ->
-                        tiering.allowsCompaction() ? trigger.plan(policy, time) : LogRetention.Compaction.Plan.NOTHING,
+                (policy, hasExcessQueueState, time) -> tiering.allowsCompaction()
+                        ? trigger.plan(policy, hasExcessQueueState, time)
+                        : LogRetention.Compaction.Plan.NOTHING,
                 tiering);
         this.compaction = new ReplicaCompaction(
                 group,

@@ -22,6 +22,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.retention.TopicPolicies;
+import dev.balsa.broker.replication.retention.QueueStateLimit;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
@@ -429,7 +430,10 @@ public final class BrokerSettings {
             RareBranches branches) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionDependencies(
-                new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
+                new RetentionSettings(
+                        config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS),
+                        defaults.maxPinnedBytes(),
+                        new QueueStateLimit(config.get(BrokerKeys.CLEANER_QUEUE_STATE_BYTES))),
                 clock,
                 new TopicPolicies(metadata, topicDefaults, metadataRetention())::of,
                 barrier::await,

@@ -69,8 +69,8 @@ public enum Allowance implements Counter {
     /** The backlog of a queue is only required to reach 0. */
     ESTIMATED_BACKLOG("The backlog is an estimate"),
 
-    /** A restored queue exceeds the delivery limit by one. */
-    DELIVERY_AFTER_RESTORE("A restored queue can exceed the delivery limit by one"),
+    /** A last delivery whose lock has expired is repeated with the same count. */
+    REPEATED_LAST_DELIVERY("A last delivery is repeated with the same count"),
 
     /** A forced recovery loses a record that was acknowledged while the survivor lagged. */
     LOST_IN_RECOVERY("continues from the most complete survivor"),

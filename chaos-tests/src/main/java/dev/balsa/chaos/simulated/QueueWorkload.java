@@ -12,6 +12,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +30,9 @@ final class QueueWorkload implements Workload {
         this.cluster = cluster;
         this.load = load;
         this.workers = new Clients(cluster.context());
+        if (cluster.world().random("queue state").chance(0.5)) {
+            cluster.addOptions(Map.of("log.cleaner.queue.state.bytes", "2KiB"));
+        }
         cluster.machines()
                 .forEach(machine -> machine.watchElections((replica, _) -> load.onElected(
                         new TopicPartition(replica.topic(), replica.partition()),
@@ -49,6 +53,11 @@ final class QueueWorkload implements Workload {
         }
         if (random.chance(0.5)) {
             variants.add(Variant.SHARE_SESSIONS);
+        } else if (random.chance(0.6)) {
+            variants.add(Variant.CONCURRENT);
+        }
+        if (random.chance(0.7)) {
+            variants.add(Variant.POISON);
         }
         return new QueueLoad(cluster.main(), cleanup, variants);
     }

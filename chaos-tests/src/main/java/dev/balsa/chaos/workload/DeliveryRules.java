@@ -63,22 +63,42 @@ record DeliveryRules(
                 wrong.add("lost lock: " + attempt);
             }
             for (QueueAttempt later : attempts.subList(i + 1, attempts.size())) {
-                conflict(attempt, later).ifPresent(rule -> wrong.add(rule + ": " + later + " follows " + attempt));
+                // Responses with the same count can overtake each other.
+                if (later.count() > attempt.count() || conflict(later, attempt).isPresent()) {
+                    conflict(attempt, later).ifPresent(rule -> wrong.add(rule + ": " + later + " follows " + attempt));
+                }
             }
             if (i > 0) {
                 Optional.ofNullable(attempts.get(i - 1).allowanceToEndBy(attempt.returnedMs))
                         .ifPresent(coverage::count);
             }
-            if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
-                wrong.add("delivery count: " + attempt + " follows " + attempts.get(i - 1));
+            List<QueueAttempt> previous = withHighestCountBelow(attempt.count(), attempts);
+            if (!previous.isEmpty() && previous.stream().allMatch(earlier -> skipsCounts(earlier, attempt))) {
+                wrong.add("delivery count: " + attempt + " follows " + previous.getLast());
             }
         }
+    }
+
+    private static List<QueueAttempt> withHighestCountBelow(int count, List<QueueAttempt> attempts) {
+        int highest = attempts.stream()
+                .mapToInt(QueueAttempt::count)
+                .filter(other -> other < count)
+                .max()
+                .orElse(-1);
+        return attempts.stream().filter(attempt -> attempt.count() == highest).toList();
+    }
+
+    private boolean mayRepeat(QueueAttempt attempt) {
+        return attempt.mayBeReturned()
+                || coverage.allows(
+                        Allowance.REPEATED_LAST_DELIVERY,
+                        attempt.count() == deliveryLimit && attempt.confirmedMs() == QueueAttempt.NEVER);
     }
 
     private Optional<String> conflict(QueueAttempt earlier, QueueAttempt later) {
         if (earlier.isLast() && (earlier.hasReceipt() || later.invokedMs > earlier.confirmedMs())) {
             return Optional.of("finished record");
-        } else if (later.count() == earlier.count()) {
+        } else if (later.count() == earlier.count() && !mayRepeat(earlier)) {
             return Optional.of("delivery count");
         } else if (later.returnedMs < earlier.unlockedMs()) {
             return Optional.of("two locks");
@@ -98,7 +118,8 @@ record DeliveryRules(
 
     /** A delivery whose response was lost keeps its lock to the end, unless it belongs to a share session. */
     private boolean skipsCounts(QueueAttempt earlier, QueueAttempt next) {
-        int unseen = next.count() - earlier.count() - 1;
+        int unseen =
+                next.count() - earlier.count() - (earlier.isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN) ? 0 : 1);
         long lockedMs = next.returnedMs - earlier.unlockedMs();
         if (unseen <= 0 || lockedMs >= unseen * QueueAttempt.MIN_LOCK_MS) {
             return false;

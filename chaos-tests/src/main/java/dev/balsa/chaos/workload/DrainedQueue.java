@@ -144,6 +144,15 @@ final class DrainedQueue {
         return wrong;
     }
 
+    /** @param attempts all deliveries of a queue whose consumers all set {@code concurrent} */
+    List<String> innocentLetters(List<QueueAttempt> attempts) {
+        Set<Position> failed = positions(attempts, QueueAttempt::mayHaveFailed);
+        return letters.keySet().stream()
+                .filter(position -> !failed.contains(position))
+                .map(position -> "wrong dead letter: " + position + " has had no failure of its own")
+                .toList();
+    }
+
     /**
      * Checks a queue of a restored cluster.
      *
@@ -158,17 +167,17 @@ final class DrainedQueue {
         var delivered = QueueAttempt.byRecord(attempts);
         for (QueueAttempt before : original) {
             for (QueueAttempt after : delivered.getOrDefault(before.position(), List.of())) {
-                if ((before.isLast() || before.count() == QueueLoad.DELIVERY_LIMIT) && before.confirmedMs() < beganMs) {
+                if (before.mayBeReturned()) {
+                    continue;
+                }
+                boolean isAtLimit = before.count() == QueueLoad.DELIVERY_LIMIT;
+                if ((before.isLast() || isAtLimit) && before.confirmedMs() < beganMs) {
                     wrong.add("finished record: the restore has " + after + " despite " + before);
-                } else if (before.returnedMs < beganMs && after.count() <= before.count()) {
+                } else if (before.returnedMs < beganMs && after.count() < before.count() + (isAtLimit ? 0 : 1)) {
                     wrong.add("delivery count: the restore has " + after + " despite " + before);
                 }
             }
         }
-        delivered.values().stream()
-                .flatMap(ofRecord -> ofRecord.stream().skip(1))
-                .filter(again -> again.count() > QueueLoad.DELIVERY_LIMIT)
-                .forEach(again -> wrong.add("delivery count: " + again + " repeats no interrupted delivery"));
         Set<Position> lost = new TreeSet<>(records.keySet());
         lost.removeIf(position -> !isCommitted(position));
         lost.removeAll(delivered.keySet());

@@ -46,6 +46,7 @@ final class QueueAttempt {
     private volatile long refusedMs = NEVER;
     private volatile long releasedMs = NEVER;
     private volatile long resultOffset = -1;
+    private volatile boolean mayBeStarted;
 
     QueueAttempt(Delivery delivery, long invokedMs, long returnedMs) {
         this.delivery = delivery;
@@ -54,10 +55,10 @@ final class QueueAttempt {
         this.lockedMs = invokedMs;
     }
 
-    /** Groups attempts by record, each in the order of their delivery counts. */
+    /** Groups attempts by record, each in the order of their delivery counts, and then of their responses. */
     static NavigableMap<Position, List<QueueAttempt>> byRecord(List<QueueAttempt> attempts) {
         return attempts.stream()
-                .sorted(Comparator.comparingInt(QueueAttempt::count))
+                .sorted(Comparator.comparingInt(QueueAttempt::count).thenComparingLong(attempt -> attempt.returnedMs))
                 .collect(Collectors.groupingBy(QueueAttempt::position, TreeMap::new, Collectors.toList()));
     }
 
@@ -72,6 +73,27 @@ final class QueueAttempt {
     /** Without one, a client library may end the lock unseen, and an acknowledgement may apply to a later delivery. */
     boolean hasReceipt() {
         return !delivery.getReceipt().isEmpty();
+    }
+
+    /** Call it with the {@code waited_ms} of the response. */
+    void onWaited(long waitedMs) {
+        lockedMs = invokedMs + waitedMs * MIN_LOCK_MS / QueueLoad.LOCK_MS;
+    }
+
+    void onStartSent() {
+        mayBeStarted = true;
+    }
+
+    /** Whether this delivery may be a reason to give the record up. */
+    boolean mayHaveFailed() {
+        return decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT
+                || (count() >= QueueLoad.DELIVERY_LIMIT
+                        && (mayBeStarted || decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE));
+    }
+
+    /** Whether the next delivery may have the same count. */
+    boolean mayBeReturned() {
+        return decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN;
     }
 
     void onRenewed(long renewalInvokedMs) {
@@ -168,7 +190,7 @@ final class QueueAttempt {
     @Override
     public String toString() {
         return "delivery " + count() + " of " + position() + " (" + invokedMs + " to " + returnedMs + " ms"
-                + (lockedMs == invokedMs ? "" : ", renewed at " + lockedMs)
+                + (lockedMs == invokedMs ? "" : ", locked from " + lockedMs)
                 + (decidedMs == NEVER ? "" : ", " + decision.getType() + " at " + decidedMs)
                 + (decision.hasDelayMs() ? " for " + decision.getDelayMs() + " ms" : "")
                 + (confirmedMs == NEVER ? "" : ", confirmed at " + confirmedMs)

@@ -37,7 +37,11 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
 
     private List<String> violations(QueueLedger ledger, DrainedQueue drained) {
         if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !load.firstNewOffsets.isEmpty())) {
-            return drained.violations(ledger.attempts());
+            List<String> wrong = drained.violations(ledger.attempts());
+            if (load.isConcurrent()) {
+                wrong.addAll(drained.innocentLetters(ledger.attempts()));
+            }
+            return wrong;
         }
         return drained.violationsOfNewRecords(
                 load.durableAttempts(ledger),
@@ -88,13 +92,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
             tryOldReceipts(
                     original,
                     () -> drain(copy, drained -> {
-                        // A restore also repeats a last delivery that the backup has interrupted.
-                        load.check(copy, QueueLoad.DELIVERY_LIMIT + 1);
-                        load.coverage.count(
-                                Allowance.DELIVERY_AFTER_RESTORE,
-                                copy.attempts().stream()
-                                        .filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT)
-                                        .count());
+                        load.check(copy);
                         if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !precedesRollbacks)) {
                             load.report(
                                     queue,
@@ -134,7 +132,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
     private void drain(QueueLedger ledger, Consumer<DrainedQueue> then) {
         QueueSpec queue = ledger.queue();
         long invokedMs = client.process.nowMs();
-        client.ask(QueueServiceGrpc.getReceiveMethod(), queue.receive(1_000, 200), response -> {
+        client.ask(QueueServiceGrpc.getReceiveMethod(), load.receive(queue, 1_000, 200), response -> {
             long nowMs = client.process.nowMs();
             List<QueueAttempt> attempts = response.getDeliveriesList().stream()
                     .map(delivery -> ledger.onDelivered(delivery, invokedMs, nowMs))

@@ -12,6 +12,7 @@ import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,6 +60,10 @@ public final class QueueLoad {
         RESULTS,
         /** The queues also have consumers that use share sessions directly. */
         SHARE_SESSIONS,
+        /** Some records fail every response that has them. */
+        POISON,
+        /** All consumers set {@code concurrent}. Excludes {@link #SHARE_SESSIONS} and {@link #LIBRARIES}. */
+        CONCURRENT,
         /** Two more queues also have consumers that use client libraries. */
         LIBRARIES
     }
@@ -105,6 +110,20 @@ public final class QueueLoad {
     /** Returns the topic with keyed records, whose second partition is mostly idle. */
     public WorkloadContext jobs() {
         return jobs;
+    }
+
+    boolean isConcurrent() {
+        return variants.contains(Variant.CONCURRENT);
+    }
+
+    boolean isPoison(QueueAttempt attempt) {
+        return variants.contains(Variant.POISON) && attempt.position().offset() % 29 == 11;
+    }
+
+    ReceiveRequest receive(QueueSpec queue, int maxRecords, int waitMs) {
+        return queue.receive(maxRecords, waitMs).toBuilder()
+                .setConcurrent(isConcurrent())
+                .build();
     }
 
     public boolean isCompacted() {
@@ -284,13 +303,13 @@ public final class QueueLoad {
 
     /** Checks the deliveries so far, and records the result. It needs no cluster, so it also suits an aborted run. */
     public void checkDeliveries() {
-        ledgers.forEach(ledger -> check(ledger, DELIVERY_LIMIT));
+        ledgers.forEach(this::check);
     }
 
-    void check(QueueLedger ledger, int deliveryLimit) {
+    void check(QueueLedger ledger) {
         report(
                 ledger.queue(),
-                new DeliveryRules(ledger.queue(), deliveryLimit, misdated, ledger.sessionLosses(), coverage)
+                new DeliveryRules(ledger.queue(), DELIVERY_LIMIT, misdated, ledger.sessionLosses(), coverage)
                         .violations(durableAttempts(ledger)));
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -37,6 +38,18 @@ abstract class RawQueueConsumer extends RawClient {
                     }
                 },
                 _ -> {});
+    }
+
+    /** Checks the records of one response, and returns whether one of them fails them all. */
+    final boolean isPoisoned(List<QueueAttempt> response) {
+        for (QueueAttempt attempt : response) {
+            if (attempt.count() >= QueueLoad.DELIVERY_LIMIT && response.size() > 1) {
+                report("last delivery: " + attempt + " comes with " + (response.size() - 1) + " other records");
+            }
+        }
+        boolean isPoisoned = response.stream().anyMatch(load::isPoison);
+        load.coverage.count(Coverage.Event.POISONED_RESPONSES, isPoisoned ? 1 : 0);
+        return isPoisoned;
     }
 
     final void report(String violation) {

@@ -19,7 +19,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Receives records and accepts, releases, rejects, renews or abandons each. It acknowledges through any broker, late
+ * Receives records and accepts, releases, rejects, renews, returns or abandons each. A poison record makes it release or abandon the
+ * whole response. It acknowledges through any broker, late
  * and repeatedly, and sometimes deletes the records that it holds.
  */
 final class RawQueueWorker extends RawQueueConsumer {
@@ -39,13 +40,15 @@ final class RawQueueWorker extends RawQueueConsumer {
         PendingOperation operation = invoke(new Request.Admin("receive as " + queue.group()));
         call(
                 QueueServiceGrpc.getReceiveMethod(),
-                queue.receive(random.pick(List.of(1, 3, 10, 50, 200)), random.pick(List.of(0, 300, 1_500))),
+                load.receive(queue, random.pick(List.of(1, 3, 10, 50, 200)), random.pick(List.of(0, 300, 1_500))),
                 response -> {
                     operation.succeeded(new Response.Done());
                     load.coverage.count(Coverage.Event.QUEUE_DELIVERIES, response.getDeliveriesCount());
-                    work(response.getDeliveriesList().stream()
+                    List<QueueAttempt> attempts = response.getDeliveriesList().stream()
                             .map(delivery -> ledger.onDelivered(delivery, invokedMs, process.nowMs()))
-                            .toList());
+                            .toList();
+                    attempts.forEach(attempt -> attempt.onWaited(response.getWaitedMs()));
+                    onReceived(attempts);
                     endTurn();
                 },
                 failure -> {
@@ -73,7 +76,49 @@ final class RawQueueWorker extends RawQueueConsumer {
                 _ -> endTurn());
     }
 
+    private void onReceived(List<QueueAttempt> attempts) {
+        if (random.chance(0.06)) {
+            load.coverage.count(Coverage.Event.RECORDS_GIVEN_BACK, attempts.size());
+            process.schedule(
+                    random.chance(0.2) ? random.between(1, QueueLoad.LOCK_MS * 5 / 4) : 0,
+                    () -> decideAll(attempts, AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN));
+        } else if (attempts.stream().anyMatch(attempt -> attempt.delivery.getRunAlone())) {
+            start(attempts);
+        } else {
+            work(attempts);
+        }
+    }
+
+    private void start(List<QueueAttempt> attempts) {
+        long invokedMs = process.nowMs();
+        attempts.forEach(QueueAttempt::onStartSent);
+        send(
+                attempts,
+                request(attempts, AcknowledgeType.ACKNOWLEDGE_TYPE_START),
+                (attempt, succeeded) -> {
+                    if (succeeded) {
+                        attempt.onRenewed(invokedMs);
+                        load.coverage.count(Coverage.Event.RECORDS_RUN_ALONE);
+                        work(List.of(attempt));
+                    }
+                },
+                _ -> {});
+    }
+
+    private void decideAll(List<QueueAttempt> attempts, AcknowledgeType type) {
+        attempts.forEach(
+                attempt -> attempt.onDecided(Acknowledgement.newBuilder().setType(type), process.nowMs()));
+        acknowledge(attempts, 1);
+    }
+
     private void work(List<QueueAttempt> attempts) {
+        if (isPoisoned(attempts)) {
+            // Otherwise the consumer has crashed.
+            if (random.chance(load.isConcurrent() ? 0.3 : 0.8)) {
+                decideAll(attempts, AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE);
+            }
+            return;
+        }
         List<QueueAttempt> quick = new ArrayList<>();
         List<QueueAttempt> slow = new ArrayList<>();
         for (QueueAttempt attempt : attempts) {

@@ -15,6 +15,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
+import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Acknowledgement;
 import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.Record;
@@ -40,6 +41,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
     private final IntFunction<ShareConnection> connect;
     private final Map<QueueAttempt.Position, QueueAttempt> held = new TreeMap<>();
     private final Set<QueueAttempt> processed = new LinkedHashSet<>();
+    private final Set<QueueAttempt> poisoned = new LinkedHashSet<>();
     private final List<QueueAttempt> deliveredToMember = new ArrayList<>();
     private final Set<Partition> failed = new LinkedHashSet<>();
     private ShareConnection connection;
@@ -89,6 +91,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
         epoch = ShareFetchApi.OPEN;
         held.clear();
         processed.clear();
+        poisoned.clear();
         failed.clear();
     }
 
@@ -103,7 +106,9 @@ final class ShareSessionWorker extends RawQueueConsumer {
     }
 
     private ShareAck.Type decide(QueueAttempt attempt) {
-        var type = RawQueueWorker.draw(random, attempt);
+        var type = poisoned.remove(attempt)
+                ? AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE
+                : RawQueueWorker.draw(random, attempt);
         attempt.onDecided(Acknowledgement.newBuilder().setType(type), process.nowMs());
         held.remove(attempt.position());
         return switch (type) {
@@ -205,6 +210,9 @@ final class ShareSessionWorker extends RawQueueConsumer {
             }
             if (bounds.isRecordLimit() && delivered.size() > bounds.maxRecords()) {
                 report("share session: " + delivered.size() + " records exceed " + bounds);
+            }
+            if (isPoisoned(delivered)) {
+                poisoned.addAll(delivered);
             }
             writeResult(
                     delivered,

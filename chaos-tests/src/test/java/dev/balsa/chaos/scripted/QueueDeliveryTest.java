@@ -109,6 +109,20 @@ class QueueDeliveryTest {
     }
 
     @Test
+    void responseTellsHowLongTheCallWaitedBeforeItsLocks() {
+        createQueue("waited", 1, Map.of());
+        for (int broker : BROKERS) {
+            var waiting = receive(broker, "waited", "wait_ms: 5000");
+            Duration sent = cluster.elapsed();
+            cluster.advance(Duration.ofSeconds(2));
+            produce("waited", 0, record("x"));
+            int waitedMs = response(waiting).getWaitedMs();
+            assertTrue(
+                    waitedMs > 1_800 && waitedMs < cluster.elapsed().minus(sent).toMillis() * 1.05, waitedMs + " ms");
+        }
+    }
+
+    @Test
     void callerOverItsQuotaLocksNothing() {
         createQueue("metered", 1, Map.of());
         call(

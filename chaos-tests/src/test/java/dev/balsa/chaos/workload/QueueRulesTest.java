@@ -93,14 +93,38 @@ class QueueRulesTest {
     }
 
     @Test
-    void restoreExceedsTheLimitOnlyForAnInterruptedDelivery() {
+    void restoreRepeatsOnlyAnInterruptedLastDelivery() {
         QueueAttempt last = delivered(0, QueueLoad.DELIVERY_LIMIT, 0);
         last.onDecided(Acknowledgement.newBuilder().setType(RELEASE), 100);
         last.onConfirmed(110);
-        QueueAttempt extra = delivered(0, QueueLoad.DELIVERY_LIMIT + 1, 9_000);
+        QueueAttempt extra = delivered(0, QueueLoad.DELIVERY_LIMIT, 9_000);
         assertEquals("", rules(drained().violationsOfRestore(List.of(last), List.of(extra), 50, 0)));
         assertEquals("finished record", rules(drained().violationsOfRestore(List.of(last), List.of(extra), 500, 0)));
-        assertEquals("delivery count", rules(drained().violationsOfRestore(List.of(), List.of(last, extra), 50, 0)));
+    }
+
+    @Test
+    void lastDeliveryRepeatsOnlyAfterItsLock() {
+        QueueAttempt last = delivered(0, QueueLoad.DELIVERY_LIMIT, 0);
+        assertBreaks("two locks", last, delivered(0, QueueLoad.DELIVERY_LIMIT, 1_000));
+        assertBreaks("", last, delivered(0, QueueLoad.DELIVERY_LIMIT, 2_000));
+        last.onDecided(Acknowledgement.newBuilder().setType(RELEASE), 100);
+        last.onConfirmed(110);
+        assertBreaks("delivery count", last, delivered(0, QueueLoad.DELIVERY_LIMIT, 2_000));
+    }
+
+    @Test
+    void returnedDeliveryDoesNotCount() {
+        QueueAttempt returned = ended(AcknowledgeType.ACKNOWLEDGE_TYPE_RETURN);
+        assertBreaks("", returned, delivered(0, 1, 200));
+        assertBreaks("delivery count", returned, delivered(0, 2, 200));
+    }
+
+    @Test
+    void concurrentConsumerLosesOnlyRecordsThatItHasStartedAlone() {
+        QueueAttempt last = delivered(0, QueueLoad.DELIVERY_LIMIT, 0);
+        assertEquals("wrong dead letter", rules(drained(letter("")).innocentLetters(List.of(last))));
+        last.onStartSent();
+        assertEquals("", rules(drained(letter("")).innocentLetters(List.of(last))));
     }
 
     @Test

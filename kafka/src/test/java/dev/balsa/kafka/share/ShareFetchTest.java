@@ -144,6 +144,32 @@ class ShareFetchTest {
         assertEquals(List.of(), deliveries(response));
     }
 
+    @Test
+    void poisonRecordSparesTheRecordsOfAllPartitions() throws Exception {
+        create(3, "share.delivery.count.limit=2");
+        produce(0, "abPcd");
+        produce(1, "efgh");
+        produce(2, "ijkl");
+        Set<String> stored = new HashSet<>();
+        try (var consumer = consumer("explicit", "batch_optimized")) {
+            while (backlog() > 0) {
+                var records = consumer.poll(Duration.ofMillis(100));
+                List<String> keys = new ArrayList<>();
+                records.forEach(record -> keys.add(record.key()));
+                // Every first delivery fails too, so that all partitions have last deliveries at once.
+                boolean isFirst = !records.isEmpty()
+                        && records.iterator().next().deliveryCount().orElseThrow() == 1;
+                assertTrue(isFirst || keys.size() <= 1, keys::toString);
+                boolean fails = isFirst || keys.contains("P");
+                stored.addAll(fails ? List.of() : keys);
+                records.forEach(record ->
+                        consumer.acknowledge(record, fails ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT));
+                consumer.commitSync();
+            }
+        }
+        assertEquals(12, stored.size());
+    }
+
     @ParameterizedTest
     @CsvSource({"implicit,batch_optimized", "implicit,record_limit", "explicit,batch_optimized", "explicit,record_limit"
     })

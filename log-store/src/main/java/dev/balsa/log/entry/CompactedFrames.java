@@ -40,6 +40,24 @@ public final class CompactedFrames {
                 batch);
     }
 
+    /** Returns the entry marked as part of an aborted transaction. */
+    public static StoredEntry aborted(StoredEntry entry) {
+        EntryHeader header = entry.header();
+        return new StoredEntry(
+                new EntryHeader(
+                        header.lengthBytes(),
+                        header.index(),
+                        header.term(),
+                        header.kind(),
+                        header.baseOffset(),
+                        header.recordCount(),
+                        header.payloadChecksum(),
+                        header.appendTimeMs(),
+                        header.maxTimestampMs(),
+                        /* isAborted= */ true),
+                entry.payload());
+    }
+
     public static byte[] encode(List<StoredEntry> entries) {
         ByteBuffer out = ByteBuffer.allocate(
                 entries.stream().mapToInt(entry -> entry.header().lengthBytes()).sum());

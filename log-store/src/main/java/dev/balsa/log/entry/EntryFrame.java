@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *  4 headerChecksum u32   CRC32C over bytes 0..4 and then 8..64
  *  8 index u64            from 1
  * 16 term u32             from 1
- * 20 kind u8, 21 format version u8 (1), 22 reserved u16
+ * 20 kind u8, 21 format version u8 (1), 22 flags u16 (only in compacted files)
  * 24 baseOffset u64       of the first record; for control entries the offset the next record will get
  * 32 recordCount u32      0 for control entries
  * 36 payloadChecksum u32  CRC32C, DATA: over payload bytes 21 to the end, which is the batch's own CRC;
@@ -54,13 +54,16 @@ public final class EntryFrame {
     static final int TERM_AT = 16;
     static final int KIND_AT = 20;
     static final int VERSION_AT = 21;
-    static final int RESERVED_SHORT_AT = 22;
+    static final int FLAGS_AT = 22;
     static final int BASE_OFFSET_AT = 24;
     static final int RECORD_COUNT_AT = 32;
     static final int PAYLOAD_CHECKSUM_AT = 36;
     static final int APPEND_TIME_AT = 40;
     static final int MAX_TIMESTAMP_AT = 48;
     static final int RESERVED_LONG_AT = 56;
+
+    /** The only flag. */
+    static final int ABORTED = 1;
 
     private static final int BATCH_BASE_OFFSET_AT = 0;
     private static final int BATCH_LENGTH_AT = 8;
@@ -266,6 +269,7 @@ public final class EntryFrame {
         INT.set(frame, TERM_AT, header.term());
         frame[KIND_AT] = (byte) header.kind().code();
         frame[VERSION_AT] = FORMAT_VERSION;
+        frame[FLAGS_AT + 1] = (byte) (header.isAborted() ? ABORTED : 0);
         LONG.set(frame, BASE_OFFSET_AT, header.baseOffset());
         INT.set(frame, RECORD_COUNT_AT, header.recordCount());
         INT.set(frame, PAYLOAD_CHECKSUM_AT, header.payloadChecksum());

@@ -11,6 +11,7 @@ import java.util.zip.CRC32C;
  *
  * @param lengthBytes size of the frame, including the header
  * @param payloadChecksum CRC32C of the payload; for DATA, from byte 21 on (the batch's own CRC)
+ * @param isAborted only in a compacted file: the batch belongs to an aborted transaction
  */
 public record EntryHeader(
         int lengthBytes,
@@ -21,7 +22,32 @@ public record EntryHeader(
         int recordCount,
         int payloadChecksum,
         long appendTimeMs,
-        long maxTimestampMs) {
+        long maxTimestampMs,
+        boolean isAborted) {
+
+    /** The header of an entry of the Raft log. */
+    public EntryHeader(
+            int lengthBytes,
+            long index,
+            int term,
+            EntryKind kind,
+            long baseOffset,
+            int recordCount,
+            int payloadChecksum,
+            long appendTimeMs,
+            long maxTimestampMs) {
+        this(
+                lengthBytes,
+                index,
+                term,
+                kind,
+                baseOffset,
+                recordCount,
+                payloadChecksum,
+                appendTimeMs,
+                maxTimestampMs,
+                false);
+    }
 
     /** Reads the header at an absolute position without moving {@code source}; the payload need not be there. */
     public static EntryHeader read(ByteBuffer source, int at) throws CorruptEntryException {
@@ -36,6 +62,7 @@ public record EntryHeader(
         if (version != EntryFrame.FORMAT_VERSION) {
             throw new CorruptEntryException("entry has the unknown format version " + version);
         }
+        int flags = in.getShort(at + EntryFrame.FLAGS_AT);
         EntryHeader header = new EntryHeader(
                 in.getInt(at + EntryFrame.LENGTH_AT),
                 in.getLong(at + EntryFrame.INDEX_AT),
@@ -45,8 +72,9 @@ public record EntryHeader(
                 in.getInt(at + EntryFrame.RECORD_COUNT_AT),
                 in.getInt(at + EntryFrame.PAYLOAD_CHECKSUM_AT),
                 in.getLong(at + EntryFrame.APPEND_TIME_AT),
-                in.getLong(at + EntryFrame.MAX_TIMESTAMP_AT));
-        if (in.getShort(at + EntryFrame.RESERVED_SHORT_AT) != 0 || in.getLong(at + EntryFrame.RESERVED_LONG_AT) != 0) {
+                in.getLong(at + EntryFrame.MAX_TIMESTAMP_AT),
+                flags == EntryFrame.ABORTED);
+        if ((flags & ~EntryFrame.ABORTED) != 0 || in.getLong(at + EntryFrame.RESERVED_LONG_AT) != 0) {
             throw new CorruptEntryException("entry " + header.index + " has reserved bytes set");
         }
         header.checkRanges();
@@ -60,7 +88,7 @@ public record EntryHeader(
     public static boolean isLikelyAt(ByteBuffer in, int at) {
         int length = in.getInt(at + EntryFrame.LENGTH_AT);
         return in.get(at + EntryFrame.VERSION_AT) == EntryFrame.FORMAT_VERSION
-                && in.getShort(at + EntryFrame.RESERVED_SHORT_AT) == 0
+                && (in.getShort(at + EntryFrame.FLAGS_AT) & ~EntryFrame.ABORTED) == 0
                 && in.getLong(at + EntryFrame.RESERVED_LONG_AT) == 0
                 && length >= EntryFrame.HEADER_BYTES
                 && length <= EntryFrame.MAX_FRAME_BYTES;
@@ -96,6 +124,9 @@ public record EntryHeader(
         }
         if (baseOffset < 0 || baseOffset > Long.MAX_VALUE - recordCount) {
             throw new CorruptEntryException("entry " + index + " claims base offset " + baseOffset);
+        }
+        if (!data && isAborted) {
+            throw new CorruptEntryException(kind + " entry " + index + " claims to be aborted");
         }
         if (!data && maxTimestampMs != EntryFrame.NO_TIMESTAMP) {
             throw new CorruptEntryException(kind + " entry " + index + " claims the timestamp " + maxTimestampMs);

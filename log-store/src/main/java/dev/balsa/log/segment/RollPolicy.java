@@ -13,11 +13,17 @@ import dev.balsa.raft.log.EntryKind;
  * @param segmentBytes the roll size set in the log, 0 if unset
  */
 record RollPolicy(long position, int lastKind, boolean holdsRecord, long segmentBytes) {
+    /** A segment that SHARE entries alone have filled can be deleted once it is closed. */
+    private static final long MAX_BYTES_WITHOUT_RECORDS = 2 << 20;
+
     /** Whether this entry begins the next segment. */
     boolean rollsBefore(Entry entry, long defaultBytes) {
         long maxBytes = segmentBytes > 0 ? segmentBytes : defaultBytes;
-        boolean isFull = position + entry.sizeBytes() > maxBytes;
-        return holdsRecord ? isFull || lastKind == EntryKind.ROLL.code() : isFull && lastKind == EntryKind.SHARE.code();
+        long end = position + entry.sizeBytes();
+        if (holdsRecord) {
+            return end > maxBytes || lastKind == EntryKind.ROLL.code();
+        }
+        return lastKind == EntryKind.SHARE.code() && (end > maxBytes || position > MAX_BYTES_WITHOUT_RECORDS);
     }
 
     RollPolicy with(Entry entry) {

@@ -12,9 +12,10 @@ public interface CleanableReplica {
      *
      * @param boundaryOffset records below it are to be compacted
      * @param tombstoneOffset tombstones below it may be removed
-     * @param aborted complete below the boundary, for records that the prefix does not cover
+     * @param endOffset records below it are to be in the prefix; at least the boundary
+     * @param aborted complete below the end, for records that the prefix does not cover
      */
-    record Target(long boundaryOffset, long tombstoneOffset, AbortedLookup aborted) {}
+    record Target(long boundaryOffset, long tombstoneOffset, long endOffset, AbortedLookup aborted) {}
 
     PartitionLog log();
 

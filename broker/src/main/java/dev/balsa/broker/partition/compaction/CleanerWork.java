@@ -62,7 +62,7 @@ final class CleanerWork {
         long offset = Math.max(replica.snapshotOffset(), log.missingCompactedOffset());
         if (failure != null && !log.corruption().isEmpty()) {
             // Peers that have compacted a corrupt segment can no longer repair it.
-            offset = Math.max(offset, replica.target().boundaryOffset());
+            offset = Math.max(offset, replica.target().endOffset());
         }
         if (offset > endOffset) {
             return offset;
@@ -76,8 +76,9 @@ final class CleanerWork {
         CompactedPrefix prefix = log.compacted().prefix();
         long startOffset = Math.max(prefix.startOffset(), log.deletedOffset());
         long boundaryOffset = target.boundaryOffset() <= log.storedOffset()
-                ? Math.max(target.boundaryOffset(), prefix.endOffset())
-                : prefix.endOffset();
+                ? target.boundaryOffset()
+                : Math.min(target.boundaryOffset(), prefix.endOffset());
+        long endOffset = target.endOffset() <= log.storedOffset() ? target.endOffset() : boundaryOffset;
         // The leader's horizon is too early for a replica that still served the deleted values recently.
         long horizon = replica.policy()
                 .map(RetentionPolicy::compaction)
@@ -86,10 +87,12 @@ final class CleanerWork {
                 .map(expired -> Math.min(expired, target.tombstoneOffset()))
                 .orElse(0L);
         boolean isDue = boundaryOffset > Math.max(prefix.cleanOffset(), startOffset)
+                || endOffset > Math.max(prefix.endOffset(), startOffset)
                 || prefix.firstTombstoneOffset() < horizon
                 || (!prefix.files().isEmpty() && prefix.files().getFirst().nextOffset() <= startOffset);
         return isDue
-                ? new CleaningPass.Goal(startOffset, boundaryOffset, horizon, settings.memoryBytes(), limits())
+                ? new CleaningPass.Goal(
+                        startOffset, boundaryOffset, endOffset, horizon, settings.memoryBytes(), limits())
                 : null;
     }
 

@@ -4,6 +4,7 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedLog;
 import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
@@ -35,10 +36,18 @@ final class CleaningPass implements AutoCloseable {
 
     /**
      * @param boundaryOffset clean up to here: the end of a batch, and at most the last stable offset
+     * @param endOffset copy the records from the boundary up to here, including aborted ones; like the boundary, and
+     *     not below it
      * @param tombstoneHorizon remove the tombstones below this offset, which is at most the prefix's clean offset
      * @param memoryBytes the limit for the keys; the pass may end before the boundary because of it
      */
-    record Goal(long logStartOffset, long boundaryOffset, long tombstoneHorizon, int memoryBytes, FileLimits limits) {}
+    record Goal(
+            long logStartOffset,
+            long boundaryOffset,
+            long endOffset,
+            long tombstoneHorizon,
+            int memoryBytes,
+            FileLimits limits) {}
 
     private enum Phase {
         MAP,
@@ -67,7 +76,7 @@ final class CleaningPass implements AutoCloseable {
     private Phase phase = Phase.MAP;
     private long offset;
 
-    /** The end of the batch that holds the last offset of the dirty range. */
+    /** The end of the batch that holds the last offset of the dirty range, or of the records to copy. */
     private long appendEndOffset;
 
     // The files being probed or rewritten.
@@ -133,6 +142,9 @@ final class CleaningPass implements AutoCloseable {
 
     private void map() throws IOException, InvalidBatchException {
         if (offset >= dirty.endOffset()) {
+            if (dirty.endOffset() >= goal.boundaryOffset()) {
+                appendEndOffset = Math.max(appendEndOffset, goal.endOffset());
+            }
             phase = Phase.NEXT_GROUP;
             return;
         }
@@ -245,8 +257,8 @@ final class CleaningPass implements AutoCloseable {
     }
 
     /**
-     * Visits the batches of one read that begin below the end offset, except aborted ones, and advances {@link #offset}
-     * past them.
+     * Visits the batches of one read that begin below the end offset, and advances {@link #offset} past them.
+     * Aborted ones are marked as such.
      *
      * @return false if the visitor stopped
      */
@@ -263,7 +275,7 @@ final class CleaningPass implements AutoCloseable {
             if (entries.isEmpty()) {
                 throw new IOException("the segments end before offset " + offset);
             }
-            long toOffset = Math.min(entries.getLast().header().nextOffset(), goal.boundaryOffset());
+            long toOffset = Math.min(entries.getLast().header().nextOffset(), goal.endOffset());
             return visit(entries, endOffset, aborted.between(offset, toOffset), visitor);
         }
     }
@@ -278,7 +290,9 @@ final class CleaningPass implements AutoCloseable {
                 break;
             }
             readBytes += header.lengthBytes();
-            if (header.kind() == EntryKind.DATA && !header.isGap() && !isAborted.test(entry) && !visitor.visit(entry)) {
+            if (header.kind() == EntryKind.DATA
+                    && !header.isGap()
+                    && !visitor.visit(isAborted.test(entry) ? CompactedFrames.aborted(entry) : entry)) {
                 return false;
             }
             offset = header.nextOffset();

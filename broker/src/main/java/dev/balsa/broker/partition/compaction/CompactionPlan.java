@@ -6,6 +6,7 @@ import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.SegmentExtent;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The control entries that the leader of a compacted partition should propose.
@@ -24,7 +25,29 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
      * @param segments oldest first, the active one last
      * @param limitOffset the boundary must not pass it
      */
-    record Log(List<SegmentExtent> segments, CompactedPrefix prefix, long startOffset, long limitOffset) {}
+    record Log(List<SegmentExtent> segments, CompactedPrefix prefix, long startOffset, long limitOffset) {
+        private List<SegmentExtent> closed() {
+            return segments.subList(0, Math.max(0, segments.size() - 1));
+        }
+
+        /** The end of the last closed segment within the limit, or 0. */
+        long closedOffset() {
+            return closed().stream()
+                    .mapToLong(SegmentExtent::nextOffset)
+                    .filter(offset -> offset <= limitOffset)
+                    .max()
+                    .orElse(0);
+        }
+
+        /** The files of the prefix, whose last ones may only have been copied, and the closed segments after it. */
+        private List<SegmentExtent> cleanable() {
+            return Stream.concat(
+                            prefix.extents().stream(),
+                            closed().stream().filter(segment -> segment.nextOffset() > prefix.endOffset()))
+                    .filter(extent -> extent.nextOffset() > startOffset)
+                    .toList();
+        }
+    }
 
     static CompactionPlan of(Log log, CompactionState committed, CompactionPolicy policy, ClusterTime time) {
         long expiredOffset =
@@ -52,14 +75,10 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
 
     private static long boundary(Log log, long committedOffset, CompactionPolicy policy, ClusterTime time) {
         long boundaryOffset = committedOffset;
-        long cleanBytes = log.prefix().sizeBytes();
+        long cleanBytes = 0;
         long dirtyBytes = 0;
         boolean isOverdue = false;
-        for (SegmentExtent segment :
-                log.segments().subList(0, Math.max(0, log.segments().size() - 1))) {
-            if (segment.nextOffset() <= Math.max(log.startOffset(), log.prefix().endOffset())) {
-                continue;
-            }
+        for (SegmentExtent segment : log.cleanable()) {
             if (segment.nextOffset() <= committedOffset) {
                 cleanBytes += segment.sizeBytes();
             } else if (segment.nextOffset() > log.limitOffset()

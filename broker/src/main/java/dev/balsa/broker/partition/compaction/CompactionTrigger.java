@@ -5,6 +5,8 @@ import dev.balsa.broker.partition.producerstate.CompactionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
@@ -31,7 +33,7 @@ public final class CompactionTrigger implements LogRetention.Compaction {
     }
 
     @Override
-    public Plan plan(CompactionPolicy policy, ClusterTime time) {
+    public Plan plan(RetentionPolicy policy, boolean hasExcessQueueState, ClusterTime time) {
         CompactionState committed = producers.compaction();
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
         long appliedOffset = log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
@@ -41,11 +43,20 @@ public final class CompactionTrigger implements LogRetention.Compaction {
                 log.compacted().prefix(),
                 log.startOffset(),
                 Math.min(appliedOffset, producers.transactions().stableOffset(appliedOffset)));
-        CompactionPlan plan = CompactionPlan.of(view, committed, policy, time);
+        CompactionPolicy options = policy.compaction();
+        CompactionPlan plan = options == null
+                ? new CompactionPlan(false, committed.boundaryOffset(), committed.tombstoneOffset())
+                : CompactionPlan.of(view, committed, options, time);
+        // A tiered partition gives up its local segments instead, since a prefix would end its uploads.
+        boolean copies = hasExcessQueueState
+                && (committed.isCompacted() || policy.tiering().mode() != TieringPolicy.Mode.UPLOAD);
+        long copyOffset = copies ? view.closedOffset() : 0;
         boolean compacts = plan.boundaryOffset() > committed.boundaryOffset()
-                || plan.tombstoneOffset() > committed.tombstoneOffset();
+                || plan.tombstoneOffset() > committed.tombstoneOffset()
+                || copyOffset > Math.max(committed.endOffset(), view.startOffset());
         return new Plan(
-                plan.rolls(), compacts ? CompactionState.payload(plan.boundaryOffset(), plan.tombstoneOffset()) : null);
+                plan.rolls(),
+                compacts ? CompactionState.payload(plan.boundaryOffset(), plan.tombstoneOffset(), copyOffset) : null);
     }
 
     /** A follower that is catching up from the log would otherwise have to copy the compacted prefix as well. */

@@ -42,6 +42,7 @@ final class DirtyRange {
     private final BitSet tombstones;
 
     private long endOffset;
+    private boolean hasAborted;
     private long firstTombstoneOffset;
 
     /** @param tombstoneHorizon tombstones below this offset are removed; at most {@code startOffset} */
@@ -67,8 +68,12 @@ final class DirtyRange {
         return endOffset;
     }
 
-    /** Notes the keys of the next batch, which must not be aborted. */
+    /** Notes the keys of the next batch, unless it is aborted. */
     void add(StoredEntry entry) throws InvalidBatchException {
+        if (entry.header().isAborted()) {
+            hasAborted = true;
+            return;
+        }
         RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
         while (record.next() && record.offset() < endOffset) {
             if (record.offset() < startOffset) {
@@ -93,12 +98,15 @@ final class DirtyRange {
 
     /** False if the file certainly loses no record. */
     boolean mayChange(CompactedFile file) {
-        boolean hasCandidates = !keys.isEmpty() || !obsolete.isEmpty();
+        boolean hasCandidates = hasAborted || !keys.isEmpty() || !obsolete.isEmpty();
         return (hasCandidates && file.baseOffset() < endOffset) || file.firstTombstoneOffset() < tombstoneHorizon;
     }
 
     /** Whether the batch loses a record. */
     boolean changes(StoredEntry entry) throws InvalidBatchException {
+        if (entry.header().isAborted()) {
+            return entry.header().nextOffset() <= endOffset;
+        }
         RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
         while (record.next()) {
             if (!survives(record)) {
@@ -111,6 +119,9 @@ final class DirtyRange {
     /** Returns null if no record of the batch survives. */
     @Nullable
     Cleaned clean(StoredEntry entry) throws InvalidBatchException, IOException {
+        if (entry.header().isAborted()) {
+            return changes(entry) ? null : new Cleaned(entry, CompactedFile.NO_TOMBSTONE);
+        }
         RecordBatch batch = RecordBatch.of(entry.payload());
         if (batch.baseOffset() >= startOffset && batch.nextOffset() <= endOffset) {
             int from = (int) (batch.baseOffset() - startOffset);

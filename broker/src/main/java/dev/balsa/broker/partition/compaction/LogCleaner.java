@@ -167,8 +167,8 @@ public final class LogCleaner implements AutoCloseable {
         if (work.transferOffset() > 0) {
             transferQueue.add(work);
         } else if (work.goal(work.replica.target(), clusterClock.now()) != null) {
-            long boundaryOffset = work.replica.target().boundaryOffset();
-            isBehind |= passQueue.computeIfAbsent(work, _ -> boundaryOffset) < boundaryOffset;
+            long endOffset = work.replica.target().endOffset();
+            isBehind |= passQueue.computeIfAbsent(work, _ -> endOffset) < endOffset;
         } else {
             work.onSuccess();
         }
@@ -283,7 +283,7 @@ public final class LogCleaner implements AutoCloseable {
 
         /** Returns whether another step is scheduled. */
         private boolean advance() throws IOException {
-            isBehind |= work.replica.target().boundaryOffset() > goal.boundaryOffset();
+            isBehind |= work.replica.target().endOffset() > goal.endOffset();
             long delayNanos = isBehind ? 0 : scheduler.delayNanos(BackgroundTask.COMPACTION);
             if (delayNanos > 0) {
                 schedule(delayNanos, this::step);
@@ -307,7 +307,7 @@ public final class LogCleaner implements AutoCloseable {
             LOG.info(
                     "Compacted {} up to offset {}: read {} bytes and wrote {} in {} ms",
                     work.name(),
-                    work.replica.log().compacted().prefix().cleanOffset(),
+                    work.replica.log().compacted().prefix().endOffset(),
                     cleaning.readBytes(),
                     cleaning.writtenBytes(),
                     TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos));

@@ -149,6 +149,9 @@ final class PrefixTransfer implements AutoCloseable {
     }
 
     private static long firstTombstoneOffset(StoredEntry batch) throws IOException {
+        if (batch.header().isAborted()) {
+            return CompactedFile.NO_TOMBSTONE;
+        }
         try {
             RecordCursor record = new RecordCursor(RecordBatch.of(batch.payload()), DECOMPRESSOR);
             while (record.next()) {

@@ -62,7 +62,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         this.cleaner = cleaner;
         this.policy = policy;
         this.recoveredIndex = log.storedIndex();
-        this.target = new Target(0, 0, new Aborted(producers.transactions().aborted()));
+        this.target = new Target(0, 0, 0, new Aborted(producers.transactions().aborted()));
     }
 
     /** Call it at startup and whenever the producer state, the leader or the configuration has changed. */
@@ -78,6 +78,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         Target next = new Target(
                 state.boundaryOffset(),
                 state.tombstoneOffset(),
+                state.endOffset(),
                 new Aborted(producers.transactions().aborted()));
         if (!isSubmitted || !next.equals(target)) {
             target = next;

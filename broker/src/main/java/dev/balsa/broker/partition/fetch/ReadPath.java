@@ -475,7 +475,7 @@ public final class ReadPath {
 
     private boolean mayMeetAborted(ReadRequest request) {
         return request.isolation() == Isolation.READ_COMMITTED
-                && request.offset() < producers.transactions().aborted().endOffset();
+                && (request.offset() < producers.transactions().aborted().endOffset() || isCompacted(request));
     }
 
     private void readRemote(ReadRequest request) {
@@ -583,7 +583,8 @@ public final class ReadPath {
             if (entryEnd > endOffset) {
                 break;
             }
-            if (!entry.header().isGap() && !aborted.contains(entry)) {
+            if (!entry.header().isGap()
+                    && !(request.isolation() == Isolation.READ_COMMITTED && aborted.contains(entry))) {
                 ByteBuffer batch = entry.payload();
                 if (sizeBytes + batch.remaining() > request.maxBytes()
                         && !(batches.isEmpty() && request.minOneBatch())) {

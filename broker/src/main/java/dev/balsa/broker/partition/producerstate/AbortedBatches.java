@@ -21,8 +21,11 @@ public final class AbortedBatches {
         ranges.computeIfAbsent(range.producerId(), _ -> new TreeMap<>()).put(range.firstOffset(), range.endOffset());
     }
 
-    /** @param entry a data entry that overlaps the offset range */
+    /** @param entry a data entry that overlaps the offset range, or one of the compacted prefix */
     public boolean contains(StoredEntry entry) {
+        if (entry.header().isAborted()) {
+            return true;
+        }
         if (ranges.isEmpty()) {
             return false;
         }

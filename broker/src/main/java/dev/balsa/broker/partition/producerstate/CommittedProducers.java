@@ -219,10 +219,11 @@ public final class CommittedProducers {
         }
     }
 
-    /** Drops the aborted ranges below the end of this replica's durable compacted prefix, which omits their records. */
+    /** Drops the aborted ranges below the end of this replica's durable compacted prefix, which omits or marks them. */
     public void onCompacted(long endOffset) {
         if (endOffset > compaction.compactedOffset()) {
-            compaction = new CompactionState(compaction.boundaryOffset(), compaction.tombstoneOffset(), endOffset);
+            compaction = new CompactionState(
+                    compaction.boundaryOffset(), compaction.tombstoneOffset(), compaction.copyOffset(), endOffset);
             isCompactionChanged = true;
             remote = RemoteSegments.NONE;
             transactions.aborted().dropBefore(endOffset);

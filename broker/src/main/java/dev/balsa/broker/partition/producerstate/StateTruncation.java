@@ -53,7 +53,7 @@ public final class StateTruncation {
                         List.of(),
                         List.of(),
                         List.of(),
-                        new CompactionState(prefixEndOffset, 0, prefixEndOffset),
+                        new CompactionState(0, 0, prefixEndOffset, prefixEndOffset),
                         0)
                 .withQueues(queues.truncatedTo(prefixEndOffset));
     }
@@ -107,6 +107,9 @@ public final class StateTruncation {
     private static CompactionState compaction(CompactionState state, long endOffset) {
         long boundaryOffset = state.boundaryOffset() <= endOffset ? state.boundaryOffset() : state.compactedOffset();
         return new CompactionState(
-                boundaryOffset, Math.min(state.tombstoneOffset(), boundaryOffset), state.compactedOffset());
+                boundaryOffset,
+                Math.min(state.tombstoneOffset(), boundaryOffset),
+                state.copyOffset() <= endOffset ? state.copyOffset() : state.compactedOffset(),
+                state.compactedOffset());
     }
 }

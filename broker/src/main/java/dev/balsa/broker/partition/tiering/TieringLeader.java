@@ -10,6 +10,7 @@ import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.log.io.ObjectStoreException;
@@ -165,10 +166,15 @@ final class TieringLeader {
     }
 
     private TieringPlan plan(RetentionPolicy policy, long nowMs, ClusterTime time) {
+        List<SegmentExtent> extents = emptySegment.correct(replica.log().segmentExtents(), time);
+        TieringPolicy tiering = policy.tiering();
+        // Queue state leaves the disk with the local copies of the records.
+        boolean hasExcessQueueState =
+                replica.retention().settings().queueState().isExceeded(extents, policy);
         return TieringPlan.of(
-                policy.tiering(),
+                hasExcessQueueState ? new TieringPolicy(tiering.mode(), tiering.localRetentionMs(), 0) : tiering,
                 replica.producers().remote(),
-                emptySegment.correct(replica.log().segmentExtents(), time),
+                extents,
                 replica.logStartOffset().getAsLong(),
                 nowMs,
                 time.plausibleUntilMs());
@@ -181,8 +187,8 @@ final class TieringLeader {
                     + " delete them with remote.storage.enable=false and remote.log.delete.on.disable=true";
         }
         if (replica.producers().compaction().isCompacted()) {
-            return "a partition that has been compacted cannot be tiered; turn remote.storage.enable off, or copy the"
-                    + " records to a new topic";
+            return "a partition that has been compacted, or rewritten to remove queue state, cannot be tiered; turn"
+                    + " remote.storage.enable off, or copy the records to a new topic";
         }
         long remoteOffset = replica.producers().remote().endOffset();
         long firstOffset = replica.logStartOffset().getAsLong();

@@ -5,11 +5,13 @@ import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.RaftGroup;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -36,14 +38,15 @@ public final class LogRetention {
     /** Plans the control entries of compaction. */
     @FunctionalInterface
     public interface Compaction {
-        Compaction NONE = (_, _) -> Plan.NOTHING;
+        Compaction NONE = (_, _, _) -> Plan.NOTHING;
 
         /** @param payload of a COMPACT entry, or null */
         record Plan(boolean rolls, byte @Nullable [] payload) {
             public static final Plan NOTHING = new Plan(false, null);
         }
 
-        Plan plan(CompactionPolicy policy, ClusterTime time);
+        /** @param hasExcessQueueState whether the segments exceed the {@link QueueStateLimit} */
+        Plan plan(RetentionPolicy policy, boolean hasExcessQueueState, ClusterTime time);
     }
 
     /** Entries that remove records, and the policy and term for which they were planned. */
@@ -58,6 +61,7 @@ public final class LogRetention {
     private final Supplier<CompletableFuture<Boolean>> metadataBarrier;
     private final Supplier<Optional<RetentionPolicy>> policy;
     private final long checkNanos;
+    private final QueueStateLimit queueState;
     private final RareBranches branches;
     private final EmptySegmentTime emptySegment = new EmptySegmentTime();
 
@@ -95,6 +99,7 @@ public final class LogRetention {
         this.branches = dependencies.branches();
         this.metadataBarrier = dependencies.metadataBarrier();
         this.policy = dependencies.policies().apply(group.id());
+        this.queueState = dependencies.settings().queueState();
         this.checkNanos = TimeUnit.MILLISECONDS.toNanos(dependencies.settings().checkIntervalMs());
     }
 
@@ -171,7 +176,8 @@ public final class LogRetention {
     private void check(RetentionPolicy current) {
         ClusterTime time = clock.now();
         long storedIndex = log.storedIndex();
-        var extents = emptySegment.correct(remote.prependTo(log.retentionExtents()), time);
+        List<SegmentExtent> local = log.retentionExtents();
+        var extents = emptySegment.correct(remote.prependTo(local), time);
         // Remote segments that this replica does not know expire only together with a later one.
         long knownOffset = extents.isEmpty() || !remote.mayHaveRecords()
                 ? 0
@@ -182,17 +188,23 @@ public final class LogRetention {
         RetentionPlan plan = planAt.apply(time.expiryMs(current.retentionMs()));
         RetentionPlan later =
                 planAt.apply(time.stampMs() + TimeUnit.NANOSECONDS.toMillis(LOOK_AHEAD_CHECKS * checkNanos));
-        unexpiringIndex = current.compaction() != null || later.rolls() || later.advancesLogStart() ? -1 : storedIndex;
+        boolean hasExcessQueueState = queueState.isExceeded(local, current);
+        boolean needsCleaner = current.compaction() != null || hasExcessQueueState;
+        unexpiringIndex = needsCleaner || later.rolls() || later.advancesLogStart() ? -1 : storedIndex;
         Compaction.Plan cleaning =
-                current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
-        if (plan.rolls() || cleaning.rolls()) {
+                needsCleaner ? compaction.plan(current, hasExcessQueueState, time) : Compaction.Plan.NOTHING;
+        if (current.compaction() == null && cleaning.payload() != null) {
+            branches.mark(RareBranch.QUEUE_STATE_REMOVED);
+        }
+        boolean rollsToClean = cleaning.rolls() || queueState.needsRoll(local, current);
+        if (plan.rolls() || rollsToClean) {
             long segmentBytes = plan.rollSegmentBytes();
             control.append(
                     EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
             awaitLastEntry();
         }
         // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
-        boolean compacts = cleaning.rolls() || cleaning.payload() != null;
+        boolean compacts = rollsToClean || cleaning.payload() != null;
         followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
         if (plan.advancesLogStart() || cleaning.payload() != null) {
             confirm(new Removal(current, checkedTerm, plan.logStartOffset(), cleaning.payload()));

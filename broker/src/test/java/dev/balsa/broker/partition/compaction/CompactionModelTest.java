@@ -8,6 +8,7 @@ import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>Must detect: a missing fsync of a file, the manifest or their directory; deleting a file before the manifest is
  * durable; removing a tombstone before its values; mixing versions of a prefix in a transfer; repairing from a peer
- * that has cleaned less; keeping aborted records.
+ * that has cleaned less; keeping aborted records without their mark; a copy that loses a record.
  */
 class CompactionModelTest {
     private static final int HISTORIES = Integer.getInteger("balsa.model.histories", 40);
@@ -58,6 +59,7 @@ class CompactionModelTest {
                             "crashes",
                             "full disks",
                             "passes",
+                            "copies",
                             "partial passes",
                             "transfers",
                             "resumed transfers",
@@ -82,6 +84,9 @@ class CompactionModelTest {
         private final List<Replica> replicas = new ArrayList<>();
         private long nowMs;
 
+        /** Until a replica cleans, every prefix has all records. */
+        private boolean hasCleaned;
+
         History(long seed) {
             random = new SplittableRandom(seed);
             log = new ModelLog(random);
@@ -101,6 +106,9 @@ class CompactionModelTest {
                     for (int i = random.nextInt(8); i >= 0; i--) {
                         log.appendBatch();
                     }
+                } else if (choice < 15 && random.nextInt(hasCleaned ? 4 : 1) == 0 && step < STEPS / 2) {
+                    replica.withFaults(() -> replica.pass(0, 0, 100));
+                    count("copies");
                 } else if (choice < 15) {
                     replica.withFaults(() -> replica.clean(random.nextInt(3) == 0 ? 100 : 4_000));
                 } else if (choice < 18) {
@@ -145,9 +153,20 @@ class CompactionModelTest {
         private List<ModelLog.Item> check(PrefixStore files) throws IOException {
             CompactedPrefix prefix = files.prefix();
             List<ModelLog.Item> held = new ArrayList<>();
+            long abortedRecords = 0;
             for (CompactedFile file : prefix.files()) {
                 int first = held.size();
-                files.read(file.baseOffset(), Integer.MAX_VALUE).forEach(batch -> held.addAll(ModelLog.decode(batch)));
+                for (StoredEntry batch : files.read(file.baseOffset(), Integer.MAX_VALUE)) {
+                    assertEquals(log.isAborted(batch), batch.header().isAborted());
+                    if (log.isAborted(batch)) {
+                        abortedRecords += Math.max(
+                                0,
+                                batch.header().nextOffset()
+                                        - Math.max(batch.header().baseOffset(), log.startOffset()));
+                    } else {
+                        held.addAll(ModelLog.decode(batch));
+                    }
+                }
                 assertEquals(
                         held.subList(first, held.size()).stream()
                                 .filter(item -> item.key() != null && item.value() == null)
@@ -157,6 +176,16 @@ class CompactionModelTest {
                         file.firstTombstoneOffset());
             }
             assertTrue(new HashSet<>(log.committed()).containsAll(held), "holds only committed records");
+            if (!hasCleaned) {
+                assertEquals(
+                        Math.max(0, prefix.endOffset() - log.startOffset()),
+                        abortedRecords
+                                + held.stream()
+                                        .filter(item -> item.offset() >= log.startOffset())
+                                        .count());
+            } else if (prefix.cleanOffset() == prefix.endOffset()) {
+                assertEquals(0, abortedRecords);
+            }
             assertTrue(prefix.startOffset() <= log.startOffset());
             List<ModelLog.Item> readable = new ArrayList<>(held);
             log.committed().stream()
@@ -251,8 +280,14 @@ class CompactionModelTest {
             }
 
             void clean(int memoryBytes) throws IOException {
-                long horizon = files.prefix().cleanOffsetAt(nowMs - random.nextInt(4));
-                var goal = new CleaningPass.Goal(log.startOffset(), log.endOffset(), horizon, memoryBytes, limits);
+                hasCleaned = true;
+                pass(log.endOffset(), files.prefix().cleanOffsetAt(nowMs - random.nextInt(4)), memoryBytes);
+                count(files.prefix().cleanOffset() < log.endOffset() ? "partial passes" : "passes");
+            }
+
+            void pass(long boundaryOffset, long horizon, int memoryBytes) throws IOException {
+                var goal = new CleaningPass.Goal(
+                        log.startOffset(), boundaryOffset, log.endOffset(), horizon, memoryBytes, limits);
                 try (CleaningPass pass = new CleaningPass(
                         files,
                         (offset, _) -> log.read(offset),
@@ -264,7 +299,6 @@ class CompactionModelTest {
                         pass.step();
                     }
                 }
-                count(files.prefix().cleanOffset() < log.endOffset() ? "partial passes" : "passes");
             }
 
             /** Copies from random peers, and gives up after this many requests. */

@@ -67,7 +67,7 @@ class CompactionPlanTest {
     private static CompactionPlan plan(CompactionPolicy policy, long limitOffset, long nowMs) {
         return CompactionPlan.of(
                 new CompactionPlan.Log(SEGMENTS, PREFIX, 0, limitOffset),
-                new CompactionState(100, 0, 100),
+                new CompactionState(100, 0, 0, 100),
                 policy,
                 ClusterTime.of(nowMs));
     }

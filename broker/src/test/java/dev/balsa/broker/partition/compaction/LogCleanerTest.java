@@ -213,7 +213,7 @@ class LogCleanerTest {
 
         @Override
         public Target target() {
-            return new Target(log.storedOffset(), 0, (_, _) -> _ -> false);
+            return new Target(log.storedOffset(), 0, log.storedOffset(), (_, _) -> _ -> false);
         }
 
         @Override

@@ -80,9 +80,9 @@ class StateTruncationTest {
 
     @Test
     void compactionBoundaryInTheLostEntriesIsWithdrawn() throws IOException {
-        producers.restore(new Saved(90, List.of(), List.of(), List.of(), new CompactionState(80, 70, 10), 0));
+        producers.restore(new Saved(90, List.of(), List.of(), List.of(), new CompactionState(80, 70, 90, 10), 0));
         assertEquals(
-                new CompactionState(10, 10, 10),
+                new CompactionState(10, 10, 10, 10),
                 StateTruncation.truncate(producers, saver, 30, 20).state().compaction());
     }
 }
