@@ -19,8 +19,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Receives records and accepts, releases, rejects, renews, returns or abandons each. A poison record makes it release or
- * abandon the whole response. It acknowledges through any broker, late and repeatedly, and sometimes deletes the
+ * Receives records and accepts, releases, rejects, renews, returns or abandons each. A poison record makes it release
+ * or abandon the whole response. It acknowledges through any broker, late and repeatedly, and sometimes deletes the
  * records that it holds.
  */
 final class RawQueueWorker extends RawQueueConsumer {

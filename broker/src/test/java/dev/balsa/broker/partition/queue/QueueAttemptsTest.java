@@ -33,7 +33,7 @@ class QueueAttemptsTest {
 
     private List<Long> deadLetters() {
         return queue.attempts.stream()
-                .map(attempt -> attempt.letter().record().offset())
+                .map(attempt -> attempt.letter().offset())
                 .toList();
     }
 
