@@ -456,4 +456,20 @@ class QueueLeaderTest {
         assertEquals(0, memory.stateBytes());
         assertEquals(memory.maxStateBytes(), memory.records.freeBytes());
     }
+
+    @Test
+    void deadLettersInFlightAreChargedForTheirBatchEvenAfterTheLeaderHasGone() throws InvalidBatchException {
+        QueueMemory.Budget budget = replica.queueMemory.records;
+        long freeBytes = budget.freeBytes();
+        queue.produce("a".repeat(1_000));
+        queue.ack(queue.receive(1).getFirst(), ShareAck.Type.REJECT);
+        replica.group.follow(2, 2);
+        queue.settle();
+
+        QueueFixture.Attempt attempt = queue.attempts.getFirst();
+        assertTrue(freeBytes - budget.freeBytes() > 1_000L * attempt.letter().sizeBytes());
+        assertEquals(0, attempt.letter().decode().offset());
+        attempt.done().complete(null);
+        assertEquals(freeBytes, budget.freeBytes());
+    }
 }
