@@ -39,6 +39,11 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-console</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-s3</artifactId>
       <scope>test</scope>
     </dependency>

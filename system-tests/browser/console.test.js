@@ -467,6 +467,30 @@ test('each broker has a page, and takes faults through another one', async () =>
   await see('No active faults');
 });
 
+test('a listed origin can call the API, but not with the credentials of the browser', async (t) => {
+  const port = Number(PORT) + 99;
+  const site = createServer((_, response) => response.end()).listen(port, '127.0.0.1');
+  await once(site, 'listening');
+  const other = await browser.newPage();
+  t.after(() => other.close().then(() => site.close()));
+  const callFrom = async (host, credentials) => {
+    await other.goto(`http://${host}:${port}/`);
+    return other.evaluate(
+      ([url, credentials]) => {
+        const headers = { 'Content-Type': 'application/json', 'Connect-Timeout-Ms': '60000' };
+        return fetch(url, { method: 'POST', headers, credentials, body: '{}' }).then(
+          (response) => response.status,
+          () => 'blocked',
+        );
+      },
+      [`${origin(1)}/balsa.v1.TopicService/ListTopics`, credentials],
+    );
+  };
+  assert.equal(await callFrom('app.example', 'omit'), 200);
+  assert.equal(await callFrom('app.example', 'include'), 'blocked');
+  assert.equal(await callFrom('other.example', 'omit'), 'blocked');
+});
+
 test('another site can neither write nor read', async (t) => {
   const site = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
   await once(site, 'listening');

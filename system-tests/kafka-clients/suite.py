@@ -469,8 +469,11 @@ def ports():
     log = cluster.directory / "broker-1" / "server.log"
     check("WrongPortLog" not in log.read_text(), "a client or broker at the right port was logged")
     port = {"gRPC": PORT, "peer": PORT + 100, "HTTP": PORT + 200, "Kafka": PORT + 300}
+    # The HTTP port speaks HTTP/2 too, so it takes the headers of a call to reveal gRPC.
+    headers = b"\x83\x86\x04\x0b/balsa.v1/x\x01\x09localhost\x0f\x10\x10application/grpc"
+    call = bytes.fromhex(f"000000 04 00 00000000 {len(headers):06x} 01 05 00000001") + headers
     greetings = {
-        "gRPC": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "HTTP": b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "gRPC": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + call, "HTTP": b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n",
         "Kafka": bytes.fromhex("0000000a 0012 0000 00000001 ffff")}
     mistakes = [pair for pair in itertools.product(greetings, port) if pair[0] != pair[1]]
     cluster.balsa("topic", "list", "--bootstrap", f"127.0.0.1:{port['peer']}").finish()

@@ -1,12 +1,8 @@
 package dev.balsa.console;
 
 import dev.balsa.broker.http.OriginGuard;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.zip.GZIPOutputStream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -22,8 +18,6 @@ final class ConsoleHandler extends Handler.Abstract {
             + " img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
             + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private static final int MIN_COMPRESSED_BYTES = 8 << 10;
-
     private record Reply(int status, String mediaType, byte[] body) {
         static Reply error(int status, String message) {
             return new Reply(status, "text/plain; charset=utf-8", message.getBytes(StandardCharsets.UTF_8));
@@ -38,7 +32,7 @@ final class ConsoleHandler extends Handler.Abstract {
     }
 
     @Override
-    public boolean handle(Request request, Response response, Callback callback) throws IOException {
+    public boolean handle(Request request, Response response, Callback callback) {
         Assets.Asset asset = assets.find(Request.getPathInContext(request));
         if (asset == null) {
             return false;
@@ -48,13 +42,12 @@ final class ConsoleHandler extends Handler.Abstract {
                 .put("X-Content-Type-Options", "nosniff")
                 .put("Cross-Origin-Resource-Policy", "same-origin")
                 .put("Referrer-Policy", "same-origin")
-                .put(HttpHeader.CACHE_CONTROL, "no-cache")
-                .put(HttpHeader.VARY, HttpHeader.ACCEPT_ENCODING.asString());
+                .put(HttpHeader.CACHE_CONTROL, "no-cache");
         // Another site may link to the page, which holds no data.
-        Reply reply = guard.checkHost(request.getHeaders())
+        Reply reply = guard.checkHost(request)
                 .map(rejection -> Reply.error(HttpStatus.FORBIDDEN_403, rejection))
                 .orElseGet(() -> serveAsset(asset, request, headers));
-        send(reply, request, response, callback);
+        send(reply, response, callback);
         return true;
     }
 
@@ -69,21 +62,9 @@ final class ConsoleHandler extends Handler.Abstract {
                 : new Reply(HttpStatus.OK_200, asset.mediaType(), asset.content());
     }
 
-    private static void send(Reply reply, Request request, Response response, Callback callback) throws IOException {
-        byte[] body = reply.body();
-        if (body.length >= MIN_COMPRESSED_BYTES
-                && request.getHeaders()
-                        .getQualityCSV(HttpHeader.ACCEPT_ENCODING)
-                        .contains("gzip")) {
-            var compressed = new ByteArrayOutputStream();
-            try (OutputStream gzip = new GZIPOutputStream(compressed)) {
-                gzip.write(body);
-            }
-            body = compressed.toByteArray();
-            response.getHeaders().put(HttpHeader.CONTENT_ENCODING, "gzip");
-        }
+    private static void send(Reply reply, Response response, Callback callback) {
         response.setStatus(reply.status());
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, reply.mediaType());
-        response.write(true, ByteBuffer.wrap(body), callback);
+        response.write(true, ByteBuffer.wrap(reply.body()), callback);
     }
 }

@@ -77,6 +77,12 @@ public final class BrokerKeys {
             "",
             "Host names, without ports, under which the console and the API are served. IP addresses, localhost and the"
                     + " hosts of this node's listeners are always allowed.");
+    public static final ConfigKey<List<String>> HTTP_ALLOWED_ORIGINS = key(
+            "http.allowed.origins",
+            ConfigType.list(ConfigType.ofText("origins such as https://app.example.com", WebOrigin::normalize)),
+            "",
+            "The origins of web pages that may call the HTTP API (CORS). Empty allows none, and there is no wildcard."
+                    + " A page must send its own Authorization header.");
     public static final ConfigKey<Integer> METRICS_MAX_TOPICS = key(
             "metrics.max.topics",
             ConfigType.number(0, 20_000),

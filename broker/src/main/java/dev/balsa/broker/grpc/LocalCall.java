@@ -11,16 +11,12 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.io.InputStream;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * One call to a {@link LocalServer}. It is confined to one thread, which runs the service's handler and then takes the
- * responses. A stream is ready only while all its responses have been written, which bounds the queue.
+ * One call to a {@link LocalServer}. Its methods must be called one at a time, and the service reports its events on
+ * any thread. A stream is ready only while all its responses have been written.
  */
 public final class LocalCall {
     /** An output of the service. */
@@ -35,15 +31,17 @@ public final class LocalCall {
     private final ServerMethodDefinition<InputStream, MessageLite> method;
     private final CallTracer tracer;
     private final Consumer<Status> onClose;
-    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    private final Consumer<Event> events;
     private final AtomicInteger unwritten = new AtomicInteger();
     private Context context = Context.ROOT;
     private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
-    private boolean hasEnded;
+    private volatile boolean hasEnded;
     private volatile boolean isCancelled;
 
     @SuppressWarnings("unchecked") // RequestDecoder binds methods with these types.
-    LocalCall(ServerMethodDefinition<?, ?> method, CallTracer tracer, Consumer<Status> onClose) {
+    LocalCall(
+            ServerMethodDefinition<?, ?> method, CallTracer tracer, Consumer<Event> events, Consumer<Status> onClose) {
+        this.events = events;
         this.method = (ServerMethodDefinition<InputStream, MessageLite>) method;
         this.tracer = tracer;
         this.onClose = onClose;
@@ -70,24 +68,27 @@ public final class LocalCall {
         });
     }
 
-    /** Returns null if there is no event within the timeout. */
-    public @Nullable Event poll(long timeoutNanos) throws InterruptedException {
-        Event event = events.poll(timeoutNanos, TimeUnit.NANOSECONDS);
-        hasEnded |= event instanceof End;
-        return event;
-    }
-
     public void written() {
         if (unwritten.decrementAndGet() == 0) {
             context.run(listener::onReady);
         }
     }
 
-    /** Releases the call's memory, and cancels it unless it has ended. Call it once, with the outcome for metrics. */
+    /** Cancels the call unless it has ended. Its memory stays charged. Idempotent. */
+    public void cancel() {
+        if (!hasEnded && !isCancelled) {
+            isCancelled = true;
+            context.run(listener::onCancel);
+        }
+    }
+
+    /** Cancels the call unless it has ended, and releases its memory. Call it once, with the outcome for metrics. */
     public void close(Status outcome) {
-        isCancelled = !hasEnded;
+        cancel();
         onClose.accept(outcome);
-        context.run(hasEnded ? listener::onComplete : listener::onCancel);
+        if (!isCancelled) {
+            context.run(listener::onComplete);
+        }
     }
 
     private final class Responder extends ServerCall<InputStream, MessageLite> {
@@ -101,12 +102,13 @@ public final class LocalCall {
         @Override
         public void sendMessage(MessageLite message) {
             unwritten.incrementAndGet();
-            events.add(new Reply(message.toByteString()));
+            events.accept(new Reply(message.toByteString()));
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
-            events.add(new End(status, trailers));
+            hasEnded = true;
+            events.accept(new End(status, trailers));
         }
 
         @Override

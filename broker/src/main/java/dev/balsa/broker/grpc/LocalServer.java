@@ -15,9 +15,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Serves the bound services to another transport, with the checks, budgets and metrics of gRPC. Thread-safe. */
 public final class LocalServer {
@@ -38,7 +38,7 @@ public final class LocalServer {
         this.observer = observer;
         this.clock = clock;
         for (ServerServiceDefinition service : services) {
-            ServerInterceptors.intercept(service, new CallLimiter(Set.of()))
+            ServerInterceptors.intercept(service, CallLimiter.withoutCharge())
                     .getMethods()
                     .forEach(this::add);
         }
@@ -63,12 +63,14 @@ public final class LocalServer {
      *
      * @param method one of {@link #methods}
      * @param evict closes the client's connection if it stalls while memory is scarce; must not block
+     * @param events receives the outputs in order, on any thread; must not block
      */
-    public LocalCall open(Descriptors.MethodDescriptor method, String address, Runnable evict) {
+    public LocalCall open(
+            Descriptors.MethodDescriptor method, String address, Runnable evict, Consumer<LocalCall.Event> events) {
         long startNanos = clock.nanos();
         ClientConnections.SingleCall connection = connections.openSingleCall(address, evict);
         return new LocalCall(
-                Objects.requireNonNull(definitions.get(method.getFullName())), connection.tracer(), status -> {
+                Objects.requireNonNull(definitions.get(method.getFullName())), connection.tracer(), events, status -> {
                     connection.close().run();
                     observer.onRequest(
                             method.getName(),

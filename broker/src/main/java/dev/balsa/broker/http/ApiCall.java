@@ -2,225 +2,390 @@ package dev.balsa.broker.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.MethodDescriptor;
-import dev.balsa.broker.api.memory.HttpCallBudget;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.LocalCall;
 import dev.balsa.broker.http.json.RecordFormats;
 import dev.balsa.broker.http.json.RequestParser;
-import dev.balsa.broker.http.json.WireFields;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.io.EOFException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.IdleTimeout;
-import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.Response;
-import org.eclipse.jetty.util.BufferUtil;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.eclipse.jetty.http.HttpException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Runs one call from its login to its last response, on a thread that may block. */
+/**
+ * Runs one call from its login to its last response. It holds a thread only for a step that computes: the login, the
+ * network, the service and the timers each trigger the next step, and the steps run one at a time.
+ */
 final class ApiCall {
+    private static final Logger LOG = LoggerFactory.getLogger(ApiCall.class);
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(8);
-    private static final int MIN_COMPRESSED_BYTES = 4 << 10;
-    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A call that takes longer counts as waiting, whatever its method and its request say. */
+    private static final Duration SLOW = Duration.ofSeconds(3);
+
+    private static final int SMALL_BODY_BYTES = 16 << 10;
+
+    /** Parsing holds a string as characters in a growing buffer, and copies it once more for each level. */
+    private static final int PARSING_FACTOR = 5;
+
+    /** What the request line and the headers have selected. */
+    record Route(BrokerAccess broker, MethodDescriptor method, Framing framing) {}
+
+    private enum Phase {
+        /** The service has not seen the request. */
+        STARTING,
+        SERVING,
+        /** The outcome is known, and is being sent. */
+        ENDING,
+        CLOSED
+    }
+
+    private interface Step {
+        void run() throws ApiError, FailureException, IOException;
+    }
 
     private final BrokerAccess broker;
     private final MethodDescriptor method;
     private final Framing framing;
-    private final Request request;
-    private final Response response;
-    private final ScheduledExecutorService deadlines;
-    private final EndPoint socket;
+    private final Exchange exchange;
     private final ApiRequest input;
     private final ApiResponse output;
-    private boolean hasDroppedInput;
+    private final HttpBudget.Call permit;
+    private final CallThreads threads;
+    private final Executor steps;
+    private final Consumer<ApiCall> onClosed;
+    private final LocalCall call;
+    private final long startNanos = System.nanoTime();
+
+    /** The responses that are not being written yet. A stream has at most a few, since it waits for each write. */
+    private final Queue<ByteString> replies = new ArrayDeque<>(1);
+
+    private Phase phase = Phase.STARTING;
+    private RecordFormats formats = RecordFormats.CANONICAL;
+    private Context.@Nullable CancellableContext context;
+    private Status outcome = Status.CANCELLED;
+    private @Nullable Runnable ending;
+    private @Nullable Principal principal;
+    private boolean isWriting;
+    private boolean isInMessage;
+    private volatile boolean isWaiting;
 
     ApiCall(
-            BrokerAccess broker,
-            MethodDescriptor method,
-            Framing framing,
-            Request request,
-            Response response,
-            ScheduledExecutorService deadlines) {
-        this.broker = broker;
-        this.method = method;
-        this.framing = framing;
-        this.request = request;
-        this.response = response;
-        this.deadlines = deadlines;
-        socket = request.getConnectionMetaData().getConnection().getEndPoint();
-        input = new ApiRequest(request);
-        output = new ApiResponse(response, framing);
+            Route route,
+            Exchange exchange,
+            HttpBudget budget,
+            HttpBudget.Call permit,
+            CallThreads threads,
+            Consumer<ApiCall> onClosed) {
+        broker = route.broker();
+        method = route.method();
+        framing = route.framing();
+        this.exchange = exchange;
+        this.permit = permit;
+        this.threads = threads;
+        this.onClosed = onClosed;
+        steps = threads.newSequence();
+        input = new ApiRequest(exchange.request());
+        output = new ApiResponse(exchange.response(), framing, budget);
+        call = broker.services()
+                .open(method, exchange.address(), () -> abort(new IOException("evicted")), this::onEvent);
     }
 
-    /** @throws IOException if the client has disconnected or stalled */
-    void run() throws IOException, InterruptedException {
+    /** Must be called by the thread that handles the request. */
+    void start() {
+        exchange.takeOver(this::abort);
+        submit(this::logIn);
+    }
+
+    /** Enforces the timeouts. Call it a few times per second, from any thread. */
+    void check(long nowNanos) {
+        if (exchange.hasStalled(nowNanos)) {
+            abort(new IOException("the client has stalled"));
+        } else if (broker.services().isShutDown()) {
+            submit(() -> {
+                throw Failure.of(
+                                ErrorReason.LEADERSHIP_LOST,
+                                "this broker is stopping, and the outcome is unknown; use another one")
+                        .toException();
+            });
+        } else if (!isWaiting && nowNanos - startNanos > SLOW.toNanos()) {
+            submit(this::countAsWaiting);
+        }
+    }
+
+    private void countAsWaiting() throws FailureException {
         try {
-            serve();
-            output.complete();
-        } catch (ApiError error) {
-            input.discard();
-            Optional<ErrorReason> reason = error.reason();
-            OptionalInt rejection = reason.isPresent() && output.hasOpenStatus()
-                    ? broker.rejectionStatus(Failure.of(reason.get(), ""), request, response.getHeaders())
-                    : OptionalInt.empty();
-            output.fail(error, rejection.orElse(error.httpStatus()));
-        }
-        if (hasDroppedInput) {
-            socket.close();
-        }
-    }
-
-    private void serve() throws ApiError, IOException, InterruptedException {
-        Deadline deadline = input.deadline();
-        RecordFormats formats = input.formats();
-        try (Context.CancellableContext context =
-                deadline == null ? Context.ROOT.withCancellation() : Context.ROOT.withDeadline(deadline, deadlines)) {
-            LocalCall call =
-                    broker.services().open(method, String.valueOf(socket.getRemoteSocketAddress()), socket::close);
-            Status outcome = Status.CANCELLED;
-            try {
-                admitAndRelay(call, context, formats);
-                outcome = Status.OK;
-            } catch (ApiError e) {
-                outcome = e.status();
-                throw e;
-            } finally {
-                call.close(outcome);
-            }
-        }
-    }
-
-    private void admitAndRelay(LocalCall call, Context context, RecordFormats formats)
-            throws ApiError, IOException, InterruptedException {
-        try {
-            Principal principal = HttpLogins.authenticate(broker.authenticator(), request, LOGIN_TIMEOUT);
-            try (HttpCallBudget.Permit permit = broker.calls().acquire()) {
-                start(call, input.origin().addTo(context, principal), permit);
-                if (framing.isStream()) {
-                    stream(call, context, principal, formats);
-                } else {
-                    ByteString reply = Objects.requireNonNull(next(call, context), "a unary call has a response");
-                    // Awaits the status, which could still be an error.
-                    next(call, context);
-                    if (shouldCompress(reply)) {
-                        output.sendCompressed(method.getOutputType(), reply, formats);
-                    } else {
-                        output.send(method.getOutputType(), reply, formats);
-                    }
-                }
-            }
+            permit.allowSlow();
         } catch (FailureException e) {
-            throw ApiError.of(e.failure());
+            if (phase == Phase.ENDING || isWriting || exchange.isReading()) {
+                // The client is the slow one, and would hold the room until it has taken the error.
+                close(e);
+            }
+            throw phase == Phase.STARTING ? e : e.failure().withOutcomeUnknown().toException();
         }
     }
 
-    /** The console polls these responses, which have megabytes of repetitive JSON with thousands of partitions. */
-    private boolean shouldCompress(ByteString reply) {
-        return method.getService().getName().equals("ClusterService")
-                && reply.size() >= MIN_COMPRESSED_BYTES
-                && request.getHeaders()
-                        .getQualityCSV(HttpHeader.ACCEPT_ENCODING)
-                        .contains("gzip");
+    private void abort(Throwable cause) {
+        submit(() -> close(cause));
     }
 
-    private void start(LocalCall call, Context caller, HttpCallBudget.Permit permit)
-            throws ApiError, FailureException, IOException {
-        ByteString body = input.read(framing, call.memory());
-        call.received();
-        permit.decode(body.size(), () -> {
-            ByteString message = framing.isJson() ? RequestParser.parse(method.getInputType(), body) : body;
-            if (framing.isStream() || isLongPoll(message)) {
-                permit.allowWaiting();
+    private void submit(Step step) {
+        steps.execute(() -> run(step));
+    }
+
+    private void run(Step step) {
+        if (phase == Phase.CLOSED) {
+            return;
+        }
+        try {
+            step.run();
+        } catch (ApiError e) {
+            run(() -> fail(e));
+        } catch (FailureException e) {
+            run(() -> fail(ApiError.of(e.failure())));
+        } catch (IOException | RuntimeException e) {
+            // Jetty reports a malformed body as an unchecked HttpException.
+            if (e instanceof RuntimeException
+                    && !(e instanceof HttpException)
+                    && !threads.workers().isShutdown()) {
+                LOG.error("Failed to serve an HTTP call", e);
             }
-            // The service charges the decoded request instead.
-            call.memory().release(input.readBytes());
-            call.start(caller, message);
+            close(e);
+        }
+    }
+
+    /** Continues with the result, unless the call has failed meanwhile. */
+    private <T> void whenDone(CompletableFuture<T> future, Continuation<T> next) {
+        var _ = future.whenComplete((result, thrown) -> submit(() -> {
+            if (phase != Phase.STARTING) {
+                return;
+            }
+            if (thrown != null) {
+                throw Futures.failure(thrown).toException();
+            }
+            next.accept(result);
+        }));
+    }
+
+    private interface Continuation<T> {
+        void accept(T result) throws ApiError, FailureException, IOException;
+    }
+
+    private void logIn() throws ApiError {
+        Deadline deadline = input.deadline();
+        formats = input.formats();
+        Context.CancellableContext cancellable = deadline == null
+                ? Context.ROOT.withCancellation()
+                : Context.ROOT.withDeadline(deadline, threads.timer());
+        context = cancellable;
+        if (deadline != null) {
+            cancellable.addListener(_ -> submit(ApiCall::exceedDeadline), Runnable::run);
+        }
+        whenDone(HttpLogins.logIn(broker.authenticator(), exchange.request(), LOGIN_TIMEOUT), user -> {
+            principal = user;
+            input.checkHeaders(framing);
+            read(input.origin().addTo(cancellable, user));
         });
     }
 
-    private boolean isLongPoll(ByteString message) {
+    private static void exceedDeadline() throws FailureException {
+        throw Failure.of(
+                        ErrorReason.COMMIT_TIMEOUT,
+                        "the call has exceeded its Connect-Timeout-Ms; the outcome is unknown")
+                .toException();
+    }
+
+    private void read(Context caller) throws ApiError, FailureException, IOException {
+        if (!input.read(call.memory())) {
+            exchange.awaitInput(() -> submit(() -> {
+                if (phase == Phase.STARTING) {
+                    read(caller);
+                } else {
+                    flush();
+                }
+            }));
+            return;
+        }
+        call.received();
+        ByteString body = input.takeMessage(framing);
+        if (!framing.isJson()) {
+            serve(caller, body);
+        } else if (body.size() <= SMALL_BODY_BYTES) {
+            serve(caller, RequestParser.parse(method.getInputType(), body));
+        } else {
+            var parsed = new CompletableFuture<ByteString>();
+            whenDone(parsed, message -> serve(caller, message));
+            threads.largeBodies().execute(() -> parseLarge(body, parsed));
+        }
+    }
+
+    /** Runs outside the steps. Fails at once if the call has been closed, since its account then admits nothing. */
+    private void parseLarge(ByteString body, CompletableFuture<ByteString> parsed) {
+        long workBytes = (long) PARSING_FACTOR * body.size();
         try {
-            return WireFields.isNonZero(method.getInputType(), message, "max_wait_ms");
-        } catch (IOException malformed) {
-            // The service rejects it at once.
-            return false;
+            ApiRequest.reserve(call.memory(), workBytes);
+            ByteString message;
+            try {
+                message = RequestParser.parse(method.getInputType(), body);
+            } finally {
+                call.memory().release(workBytes);
+            }
+            parsed.complete(message);
+        } catch (FailureException | RuntimeException e) {
+            parsed.completeExceptionally(e);
         }
     }
 
-    private void stream(LocalCall call, Context context, Principal principal, RecordFormats formats)
-            throws ApiError, IOException, InterruptedException {
-        while (sendNext(call, context, principal, formats)) {
-            call.written();
+    private void serve(Context caller, ByteString message) throws FailureException {
+        if (WaitingCalls.asksToWait(method, message)) {
+            permit.allowWaiting();
+            isWaiting = true;
         }
+        if (!exchange.watchConnection()) {
+            return;
+        }
+        phase = Phase.SERVING;
+        // The service charges the decoded request instead.
+        input.release(call.memory());
+        call.start(caller, message);
     }
 
-    private boolean sendNext(LocalCall call, Context context, Principal principal, RecordFormats formats)
-            throws ApiError, IOException, InterruptedException {
-        ByteString reply = next(call, context);
-        if (reply == null) {
-            return false;
-        }
-        if (principal.expiresAtMs() != Principal.NEVER && broker.authenticator().remainingMs(principal) <= 0) {
-            throw ApiError.of(Failure.of(
-                    ErrorReason.CREDENTIALS_EXPIRED, "the token of this stream has expired; reopen it with a new one"));
-        }
-        output.send(method.getOutputType(), reply, formats);
-        return true;
-    }
-
-    /** Waits for the next response. Returns null once the call has succeeded. */
-    private @Nullable ByteString next(LocalCall call, Context context)
-            throws ApiError, IOException, InterruptedException {
-        Deadline deadline = context.getDeadline();
-        while (deadline == null || !deadline.isExpired()) {
-            long remainingNanos = deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-            switch (call.poll(Math.min(remainingNanos, CHECK_INTERVAL_NANOS))) {
+    private void onEvent(LocalCall.Event event) {
+        submit(() -> {
+            if (phase != Phase.SERVING) {
+                return;
+            }
+            switch (event) {
                 case LocalCall.Reply(ByteString message) -> {
-                    return message;
+                    checkToken();
+                    replies.add(message);
                 }
                 case LocalCall.End(Status status, Metadata trailers) -> {
-                    if (status.isOk()) {
-                        return null;
+                    if (!status.isOk()) {
+                        throw ApiError.of(status, trailers);
                     }
-                    throw ApiError.of(status, trailers);
+                    end(Status.OK, output::complete);
                 }
-                case null -> checkBothEnds();
             }
-        }
-        throw ApiError.of(Failure.of(
-                ErrorReason.COMMIT_TIMEOUT, "the call has exceeded its Connect-Timeout-Ms; the outcome is unknown"));
+            flush();
+        });
     }
 
-    private void checkBothEnds() throws ApiError, IOException {
-        if (broker.services().isShutDown()) {
-            throw ApiError.of(Failure.of(
-                    ErrorReason.LEADERSHIP_LOST,
-                    "this broker is stopping, and the outcome is unknown; use another one"));
+    private void checkToken() throws FailureException {
+        if (framing.isStream()
+                && principal != null
+                && principal.expiresAtMs() != Principal.NEVER
+                && broker.authenticator().remainingMs(principal) <= 0) {
+            throw Failure.of(
+                            ErrorReason.CREDENTIALS_EXPIRED,
+                            "the token of this stream has expired; reopen it with a new one")
+                    .toException();
         }
-        // Jetty does not read while it handles a request, so it would miss a disconnect. Any bytes belong to a
-        // pipelined request, which the client must repeat once the connection has closed (RFC 9112, 9.3.2).
-        int count = socket.fill(BufferUtil.allocate(1));
-        if (count < 0) {
-            throw new EOFException("the client has disconnected");
+    }
+
+    private void fail(ApiError error) throws IOException {
+        if (phase == Phase.ENDING) {
+            return;
         }
-        hasDroppedInput |= count > 0;
-        // Otherwise the idle timeout could expire just as a long poll begins to write, and fail that write.
-        if ((socket instanceof EndPoint.Wrapper tls ? tls.unwrap() : socket) instanceof IdleTimeout timeout) {
-            timeout.notIdle();
+        if (!framing.isStream()) {
+            replies.clear();
+        }
+        // A receive that went on would lock records for a client that never gets them.
+        call.cancel();
+        end(error.status(), () -> {
+            Optional<ErrorReason> reason = error.reason();
+            OptionalInt rejection = reason.isPresent() && output.hasOpenStatus()
+                    ? broker.rejectionStatus(
+                            Failure.of(reason.get(), ""),
+                            exchange.request(),
+                            exchange.response().getHeaders())
+                    : OptionalInt.empty();
+            output.fail(error, rejection.orElse(error.httpStatus()));
+        });
+        flush();
+    }
+
+    /** @param addEnd adds the outcome to the output, after the remaining responses */
+    private void end(Status status, Runnable addEnd) {
+        phase = Phase.ENDING;
+        outcome = status;
+        ending = addEnd;
+    }
+
+    /** Starts the next write, if there is one and the client has taken the previous one. */
+    private void flush() throws IOException {
+        // The response of a unary call awaits the status, which could still be an error.
+        if (isWriting || exchange.isReading() || (phase != Phase.ENDING && !framing.isStream())) {
+            return;
+        }
+        if (!input.discard()) {
+            exchange.awaitInput(() -> submit(this::flush));
+            return;
+        }
+        if (!output.hasMore() && !replies.isEmpty()) {
+            output.add(method.getOutputType(), replies.remove(), formats);
+            isInMessage = true;
+        }
+        // An error after a response must find the status committed.
+        if (ending != null && replies.isEmpty() && (outcome.isOk() || !output.hasMore())) {
+            ending.run();
+            ending = null;
+        }
+        boolean hasEnd = phase == Phase.ENDING && ending == null;
+        if (hasEnd || output.hasMore()) {
+            ByteBuffer piece = output.next();
+            boolean isLast = hasEnd && !output.hasMore();
+            isWriting = true;
+            exchange.write(isLast, piece, () -> submit(isLast ? () -> close(null) : this::written));
+        }
+    }
+
+    private void written() throws IOException {
+        isWriting = false;
+        if (isInMessage && !output.hasMore()) {
+            isInMessage = false;
+            output.releaseBuffer();
+            if (phase == Phase.SERVING) {
+                call.written();
+            }
+        }
+        flush();
+    }
+
+    /** @param failure null if the whole response has been written */
+    private void close(@Nullable Throwable failure) {
+        if (phase == Phase.CLOSED) {
+            return;
+        }
+        phase = Phase.CLOSED;
+        try {
+            call.close(outcome);
+        } finally {
+            if (context != null) {
+                context.close();
+            }
+            output.releaseBuffer();
+            permit.close();
+            onClosed.accept(this);
+            exchange.close(failure);
         }
     }
 }

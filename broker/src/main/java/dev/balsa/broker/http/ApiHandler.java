@@ -1,102 +1,151 @@
 package dev.balsa.broker.http;
 
 import com.google.protobuf.Descriptors.MethodDescriptor;
-import dev.balsa.broker.api.memory.HttpCallBudget;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Status;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.handler.CrossOriginHandler;
 import org.eclipse.jetty.util.Callback;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Routes {@code POST /balsa.v1.SERVICE/METHOD}. Each call runs on a virtual thread, so that waiting for records or for
- * the client takes none of Jetty's threads. The connection limit bounds their number.
- */
+/** Routes {@code POST /balsa.v1.SERVICE/METHOD}, and admits the calls. */
 final class ApiHandler extends Handler.Abstract {
-    private static final Logger LOG = LoggerFactory.getLogger(ApiHandler.class);
     private static final Pattern PATH = Pattern.compile("/balsa\\.[\\w.]+Service\\b.*|/balsa\\.v1\\b.*");
+    private static final long CHECK_INTERVAL_MS = 500;
+    private static final Duration PREFLIGHT_MAX_AGE = Duration.ofMinutes(10);
+    private static final Set<String> REQUEST_HEADERS = Set.of(
+            "Authorization",
+            "Content-Type",
+            "Balsa-Client-Id",
+            "Connect-Protocol-Version",
+            "Connect-Timeout-Ms",
+            "X-User-Agent");
 
     private final NodeAccess node;
+    private final HttpBudget budget;
+    private final WrongPortLog wrongPorts;
     private final OriginGuard guard;
-    private final ThreadFactory threads =
-            Thread.ofVirtual().name("balsa-http-call").factory();
-    private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(1, threads);
+    private final CallThreads threads = CallThreads.start();
+    private final Set<ApiCall> calls = ConcurrentHashMap.newKeySet();
 
-    ApiHandler(NodeAccess node) {
+    private ApiHandler(NodeAccess node, HttpBudget budget, WrongPortLog wrongPorts) {
         this.node = node;
+        this.budget = budget;
+        this.wrongPorts = wrongPorts;
         guard = OriginGuard.of(node.config());
-        deadlines.setRemoveOnCancelPolicy(true);
+    }
+
+    /** Returns a handler for the paths of the API, which alone are open to {@code http.allowed.origins}. */
+    static Handler create(NodeAccess node, HttpBudget budget, WrongPortLog wrongPorts) {
+        var api = new ApiHandler(node, budget, wrongPorts);
+        return new Handler.Wrapper(api.guard.origins().isEmpty() ? api : api.withCors()) {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) throws Exception {
+                return PATH.matcher(Request.getPathInContext(request)).matches()
+                        && super.handle(request, response, callback);
+            }
+        };
+    }
+
+    private Handler withCors() {
+        var cors = new CrossOriginHandler();
+        cors.setAllowedOriginPatterns(
+                guard.origins().stream().map(Pattern::quote).collect(Collectors.toSet()));
+        // A page must send credentials of its own, and cannot borrow those that the browser keeps for the console.
+        cors.setAllowCredentials(false);
+        cors.setAllowedMethods(Set.of(HttpMethod.POST.asString()));
+        cors.setAllowedHeaders(REQUEST_HEADERS);
+        cors.setPreflightMaxAge(PREFLIGHT_MAX_AGE);
+        cors.setHandler(this);
+        return cors;
+    }
+
+    @Override
+    protected void doStart() throws Exception {
+        var _ = threads.timer()
+                .scheduleWithFixedDelay(this::checkCalls, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        super.doStart();
+    }
+
+    private void checkCalls() {
+        long nowNanos = System.nanoTime();
+        calls.forEach(call -> call.check(nowNanos));
     }
 
     @Override
     protected void doStop() throws Exception {
-        deadlines.shutdownNow();
+        threads.close();
         super.doStop();
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if (!PATH.matcher(Request.getPathInContext(request)).matches()) {
-            return false;
-        }
         response.getHeaders()
                 .put(HttpHeader.CACHE_CONTROL, "no-store")
                 .put("X-Content-Type-Options", "nosniff")
                 .put("Cross-Origin-Resource-Policy", "same-origin");
-        // Busy connections never time out, so they would keep probes from connecting.
-        if (request.getConnectionMetaData()
-                        .getConnector()
-                        .getConnectedEndPoints()
-                        .size()
-                > HttpCallBudget.MAX_CALLS) {
-            response.getHeaders().put(HttpFields.CONNECTION_CLOSE);
+        try {
+            ApiCall.Route route = route(request, response);
+            HttpBudget.Call permit = BudgetedConnector.chargeOf(request).openCall();
+            var call = new ApiCall(
+                    route, new Exchange(request, response, callback), budget, permit, threads, calls::remove);
+            calls.add(call);
+            call.start();
+        } catch (ApiError e) {
+            reject(e, new ApiRequest(request), request, response, callback);
+        } catch (FailureException e) {
+            reject(ApiError.of(e.failure()), new ApiRequest(request), request, response, callback);
         }
-        // A long poll is not idle. The timeout still fails a read or write that makes no progress.
-        request.addIdleTimeoutListener(_ -> false);
-        threads.newThread(() -> serve(request, response, callback)).start();
         return true;
     }
 
-    private void serve(Request request, Response response, Callback callback) {
+    /** The connection counts as idle meanwhile, so a client that stalls here takes no room from others. */
+    private static void reject(
+            ApiError error, ApiRequest input, Request request, Response response, Callback callback) {
         try {
-            try {
-                route(request, response).run();
-            } catch (ApiError e) {
-                new ApiRequest(request).discard();
-                new ApiResponse(response, Framing.JSON).fail(e, e.httpStatus());
+            if (input.discard()) {
+                Exchange.closeIfCrowded(request, response);
+                response.write(true, ApiResponse.rejection(response, error), callback);
+            } else {
+                request.demand(() -> reject(error, input, request, response, callback));
             }
-            callback.succeeded();
-        } catch (IOException | InterruptedException | RuntimeException e) {
-            // Jetty reports a malformed body as an unchecked HttpException.
-            if (e instanceof RuntimeException && !(e instanceof HttpException) && isRunning()) {
-                LOG.error("Failed to serve an HTTP call", e);
-            }
-            request.getConnectionMetaData().getConnection().getEndPoint().close();
-            callback.failed(new EofException(e));
+        } catch (IOException e) {
+            callback.failed(new AbortException(e));
         }
     }
 
-    private ApiCall route(Request request, Response response) throws ApiError {
+    private ApiCall.Route route(Request request, Response response) throws ApiError {
         HttpFields headers = request.getHeaders();
-        Optional<String> rejection = guard.checkHost(headers).or(() -> guard.checkOrigin(headers));
+        if (String.valueOf(headers.get(HttpHeader.CONTENT_TYPE)).matches("application/grpc(\\+.*)?")) {
+            wrongPorts.report(
+                    WrongPortLog.Listener.GRPC,
+                    WrongPortLog.Listener.HTTP,
+                    request.getConnectionMetaData().getRemoteSocketAddress());
+            throw ApiError.rejected(
+                    HttpStatus.UNSUPPORTED_MEDIA_TYPE_415,
+                    Status.Code.INVALID_ARGUMENT,
+                    "this is the broker's HTTP port; connect a gRPC client to the port of its option listener");
+        }
+        Optional<String> rejection = guard.checkHost(request).or(() -> guard.checkOrigin(request));
         if (rejection.isPresent()) {
             throw ApiError.rejected(HttpStatus.FORBIDDEN_403, Status.Code.PERMISSION_DENIED, rejection.get());
         }
@@ -122,7 +171,7 @@ final class ApiHandler extends Handler.Abstract {
                         HttpStatus.UNSUPPORTED_MEDIA_TYPE_415,
                         Status.Code.INVALID_ARGUMENT,
                         "the call needs Content-Type: application/json; with curl, use --json instead of -d"));
-        return new ApiCall(broker, method, framing, request, response, deadlines);
+        return new ApiCall.Route(broker, method, framing);
     }
 
     private static MethodDescriptor find(String name, Map<String, MethodDescriptor> methods) throws ApiError {

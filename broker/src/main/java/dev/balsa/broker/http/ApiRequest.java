@@ -10,8 +10,6 @@ import dev.balsa.broker.peer.protocol.CallOrigin;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.io.IOException;
-import java.io.InputStream;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -24,22 +22,23 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the options and the body of one call. Blocking; confined to the call's thread. */
+/** Reads the options and the body of one call. Never blocks; not thread-safe. */
 final class ApiRequest {
-    private static final int CHUNK_BYTES = 16 << 10;
+    private static final int SMALL_BODY_BYTES = 16 << 10;
     private static final int ENVELOPE_BYTES = 5;
-    private static final Duration BODY_TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern TIMEOUT_MS = Pattern.compile("\\d{1,10}");
     private static final String QUERY_REMEDY =
             "the query may only set values, keys and headers to base64, text or json; send everything else in the body";
 
     private final Request request;
-    private final InputStream body;
+    private ByteString body = ByteString.EMPTY;
     private long readBytes;
+    private long chargedBytes;
+    private boolean hasStarted;
+    private boolean hasEnded;
 
     ApiRequest(Request request) {
         this.request = request;
-        body = Content.Source.asInputStream(request);
     }
 
     CallOrigin origin() {
@@ -76,8 +75,8 @@ final class ApiRequest {
         return new RecordFormats(chosen.getOrDefault("keys", others), values, chosen.getOrDefault("headers", others));
     }
 
-    /** Reads the message. The body is charged as it arrives; the caller releases {@link #readBytes}. */
-    ByteString read(Framing framing, MemoryAccount memory) throws ApiError, FailureException, IOException {
+    /** Rejects a body that need not be read. */
+    void checkHeaders(Framing framing) throws ApiError {
         String encoding =
                 request.getHeaders().get(framing.hasEnvelopes() ? "Connect-Content-Encoding" : "Content-Encoding");
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
@@ -87,46 +86,73 @@ final class ApiRequest {
                     "the only supported encoding is identity; send the request uncompressed");
         }
         checkSize(request.getLength());
-        ByteString.Output bytes = ByteString.newOutput();
-        byte[] chunk = new byte[CHUNK_BYTES];
-        for (int count = readChunk(chunk); count >= 0; count = readChunk(chunk)) {
+    }
+
+    /** Reads and charges what has arrived of the body. Returns whether that is all. */
+    boolean read(MemoryAccount memory) throws ApiError, FailureException, IOException {
+        hasStarted = true;
+        for (ByteString chunk = readChunk(); chunk != null; chunk = readChunk()) {
             checkSize(readBytes);
-            if (readBytes > CHUNK_BYTES) {
+            if (readBytes > SMALL_BODY_BYTES) {
                 // Slow uploads must leave memory for the small requests of all listeners.
                 memory.setPriority(MemoryAccount.Priority.LONG_POLL);
             }
-            if (!memory.reserve(count)) {
-                throw CallLimiter.throttled("in-flight requests on this broker use too much memory")
-                        .toException();
+            reserve(memory, chunk.size());
+            chargedBytes += chunk.size();
+            body = body.concat(chunk);
+        }
+        return hasEnded;
+    }
+
+    static void reserve(MemoryAccount memory, long bytes) throws FailureException {
+        if (bytes > 0 && !memory.reserve(bytes)) {
+            throw CallLimiter.throttled("in-flight requests on this broker use too much memory")
+                    .toException();
+        }
+    }
+
+    /** Returns the message of the whole body, which stays charged until {@link #release}. */
+    ByteString takeMessage(Framing framing) throws ApiError {
+        ByteString whole = body;
+        body = ByteString.EMPTY;
+        return framing.hasEnvelopes() ? unwrap(whole) : whole;
+    }
+
+    void release(MemoryAccount memory) {
+        memory.release(chargedBytes);
+    }
+
+    /**
+     * Skips what has arrived of the body, and returns whether the response may follow. Closing a socket with unread
+     * bytes resets it, which can discard the response.
+     */
+    boolean discard() throws IOException {
+        if (hasEnded || (!hasStarted && request.getHeaders().contains(HttpHeader.EXPECT))) {
+            return true;
+        }
+        body = ByteString.EMPTY;
+        while (readBytes <= 2L * HttpListener.MAX_BODY_BYTES) {
+            if (readChunk() == null) {
+                return hasEnded;
             }
-            bytes.write(chunk, 0, count);
         }
-        return framing.hasEnvelopes() ? unwrap(bytes.toByteString()) : bytes.toByteString();
+        return true;
     }
 
-    long readBytes() {
-        return readBytes;
-    }
-
-    /** Skips the rest of the body. Closing a socket with unread bytes resets it, which can discard the response. */
-    void discard() throws IOException {
-        if (readBytes == 0 && request.getHeaders().contains(HttpHeader.EXPECT)) {
-            return;
+    /** Returns null if nothing has arrived, and after the end. */
+    private @Nullable ByteString readChunk() throws IOException {
+        Content.Chunk chunk = hasEnded ? null : request.read();
+        if (chunk == null) {
+            return null;
         }
-        byte[] chunk = new byte[CHUNK_BYTES];
-        int count = 0;
-        while (count >= 0 && readBytes <= 2L * HttpListener.MAX_BODY_BYTES) {
-            count = readChunk(chunk);
+        if (Content.Chunk.isFailure(chunk)) {
+            throw new IOException("the body cannot be read", chunk.getFailure());
         }
-    }
-
-    private int readChunk(byte[] chunk) throws IOException {
-        int count = body.read(chunk);
-        if (count > 0 && System.nanoTime() - request.getHeadersNanoTime() > BODY_TIMEOUT.toNanos()) {
-            throw new IOException("the body did not arrive within " + BODY_TIMEOUT.toSeconds() + " s");
-        }
-        readBytes += Math.max(0, count);
-        return count;
+        hasEnded = chunk.isLast();
+        readBytes += chunk.remaining();
+        ByteString bytes = ByteString.copyFrom(chunk.getByteBuffer());
+        chunk.release();
+        return bytes;
     }
 
     private static void checkSize(long sizeBytes) throws ApiError {

@@ -3,71 +3,76 @@ package dev.balsa.broker.http;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.http.json.RecordFormats;
 import dev.balsa.broker.http.json.ResponsePrinter;
-import java.io.BufferedOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
-import java.util.zip.GZIPOutputStream;
+import java.nio.ByteBuffer;
 import org.eclipse.jetty.http.HttpHeader;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Response;
+import org.jspecify.annotations.Nullable;
 
-/** Writes the messages and the outcome of one call. Blocks while the client does not read. */
+/**
+ * Encodes the messages and the outcome of one call, a piece at a time, so that a slow client holds little more than the
+ * serialized message. Not thread-safe.
+ */
 final class ApiResponse {
-    private static final int BUFFER_BYTES = 16 << 10;
-    private static final int END_OF_STREAM = 2;
+    /** The charge of every call covers pieces of this size. */
+    private static final int SMALL_PIECE_BYTES = 1 << 10;
+
+    private static final int PIECE_BYTES = 16 << 10;
+    /** A piece of JSON may exceed its size a little. */
+    private static final int PIECE_CHARGE_BYTES = PIECE_BYTES + PIECE_BYTES / 2;
+
+    private static final int ENVELOPE_BYTES = 5;
+    private static final byte END_OF_STREAM = 2;
 
     private final Response response;
     private final Framing framing;
-    private final DataOutputStream out;
+    private final HttpBudget budget;
 
-    ApiResponse(Response response, Framing framing) {
+    // What is left to send, in this order.
+    private ByteString before = ByteString.EMPTY;
+    private @Nullable ResponsePrinter printer;
+    private ByteString after = ByteString.EMPTY;
+
+    private boolean hasBuffer;
+
+    ApiResponse(Response response, Framing framing, HttpBudget budget) {
         this.response = response;
         this.framing = framing;
-        out = new DataOutputStream(new BufferedOutputStream(Content.Sink.asOutputStream(response), BUFFER_BYTES));
+        this.budget = budget;
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, framing.responseType);
     }
 
-    void send(Descriptor type, ByteString message, RecordFormats formats) throws IOException {
+    /** Responds to a request that has not become a call. Returns the body. */
+    static ByteBuffer rejection(Response response, ApiError error) {
+        response.setStatus(error.httpStatus());
+        response.getHeaders().put(HttpHeader.CONTENT_TYPE, Framing.JSON.responseType);
+        return ByteBuffer.wrap(line(error.toJson()).toByteArray());
+    }
+
+    /** Only while nothing is left to send. */
+    void add(Descriptor type, ByteString message, RecordFormats formats) throws IOException {
+        hasBuffer = message.size() > SMALL_PIECE_BYTES / 4
+                && budget.tryReserveBuffer(PIECE_CHARGE_BYTES, HttpBudget.Buffer.OUTPUT);
+        if (framing.isJson()) {
+            printer = new ResponsePrinter(type, message, formats);
+        } else {
+            after = message;
+        }
         if (framing.hasEnvelopes()) {
             // Encoding twice avoids a buffer for the JSON, which can be many times larger than the message.
-            var counter = new DataOutputStream(OutputStream.nullOutputStream());
-            encode(type, message, formats, counter);
-            out.write(0);
-            out.writeInt(counter.size());
-        }
-        encode(type, message, formats, out);
-        if (framing.isStream()) {
-            out.flush();
+            before = envelope(
+                    (byte) 0, framing.isJson() ? ResponsePrinter.size(type, message, formats) : message.size());
         }
     }
 
-    /** Sends the only message of a unary call with gzip. */
-    void sendCompressed(Descriptor type, ByteString message, RecordFormats formats) throws IOException {
-        response.getHeaders().put(HttpHeader.CONTENT_ENCODING, "gzip");
-        try (var gzip = new BufferedOutputStream(new GZIPOutputStream(out), BUFFER_BYTES)) {
-            encode(type, message, formats, gzip);
-        }
-    }
-
-    private void encode(Descriptor type, ByteString message, RecordFormats formats, OutputStream to)
-            throws IOException {
-        if (framing.isJson()) {
-            ResponsePrinter.print(type, message, formats, to);
-            to.write('\n');
-        } else {
-            message.newInput().transferTo(to);
-        }
-    }
-
-    void complete() throws IOException {
+    /** Adds the end of a call that has succeeded. */
+    void complete() {
         if (framing.hasEnvelopes()) {
-            writeLast(new JsonObject());
+            addLast(new JsonObject());
         }
-        out.close();
     }
 
     /** Whether an error can still be reported by the HTTP status. A Connect stream always has status 200. */
@@ -75,25 +80,59 @@ final class ApiResponse {
         return !framing.hasEnvelopes() && !response.isCommitted();
     }
 
-    void fail(ApiError error, int httpStatus) throws IOException {
+    /** Adds the end of a call that has failed. */
+    void fail(ApiError error, int httpStatus) {
         if (hasOpenStatus()) {
             response.setStatus(httpStatus);
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, Framing.JSON.responseType);
-            writeLast(error.toJson());
+            addLast(error.toJson());
         } else {
             var end = new JsonObject();
             end.add("error", error.toJson());
-            writeLast(end);
+            addLast(end);
         }
-        out.close();
     }
 
-    private void writeLast(JsonObject json) throws IOException {
-        byte[] line = (json + "\n").getBytes(StandardCharsets.UTF_8);
-        if (framing.hasEnvelopes()) {
-            out.write(END_OF_STREAM);
-            out.writeInt(line.length);
+    private void addLast(JsonObject json) {
+        ByteString line = line(json);
+        after = after.concat(
+                framing.hasEnvelopes() ? envelope(END_OF_STREAM, line.size()).concat(line) : line);
+    }
+
+    private static ByteString line(JsonObject json) {
+        return ByteString.copyFromUtf8(json + "\n");
+    }
+
+    private static ByteString envelope(byte flags, int length) {
+        return ByteString.copyFrom(
+                ByteBuffer.allocate(ENVELOPE_BYTES).put(flags).putInt(length).flip());
+    }
+
+    boolean hasMore() {
+        return printer != null || !before.isEmpty() || !after.isEmpty();
+    }
+
+    /** Returns the next piece, which is empty if nothing is left. */
+    ByteBuffer next() throws IOException {
+        int pieceBytes = hasBuffer ? PIECE_BYTES : SMALL_PIECE_BYTES;
+        ByteString piece = before;
+        before = ByteString.EMPTY;
+        if (printer != null) {
+            piece = piece.concat(printer.next(pieceBytes));
+            printer = printer.hasNext() ? printer : null;
+        } else {
+            int count = Math.min(pieceBytes, after.size());
+            piece = piece.concat(after.substring(0, count));
+            after = after.substring(count);
         }
-        out.write(line);
+        return ByteBuffer.wrap(piece.toByteArray());
+    }
+
+    /** Call it once a message has been written, and at the end. */
+    void releaseBuffer() {
+        if (hasBuffer) {
+            hasBuffer = false;
+            budget.releaseBuffer(PIECE_CHARGE_BYTES);
+        }
     }
 }

@@ -3,7 +3,6 @@ package dev.balsa.broker.http;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.api.memory.HttpCallBudget;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
@@ -23,18 +22,11 @@ public final class BrokerAccess {
     private final ClientMemory memory;
     private final Authenticator authenticator;
     private final LocalServer services;
-    private final HttpCallBudget calls;
     /** Scrapes and extensions together may use as much memory as one gRPC connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
-    public BrokerAccess(
-            BrokerApi api,
-            ClientMemory memory,
-            Authenticator authenticator,
-            LocalServer services,
-            HttpCallBudget calls) {
+    public BrokerAccess(BrokerApi api, ClientMemory memory, Authenticator authenticator, LocalServer services) {
         this.services = services;
-        this.calls = calls;
         this.authenticator = authenticator;
         this.api = api;
         this.memory = memory;
@@ -42,10 +34,6 @@ public final class BrokerAccess {
 
     LocalServer services() {
         return services;
-    }
-
-    HttpCallBudget calls() {
-        return calls;
     }
 
     Authenticator authenticator() {

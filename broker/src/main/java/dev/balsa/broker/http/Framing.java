@@ -19,7 +19,7 @@ enum Framing {
         this.responseType = responseType;
     }
 
-    /** A browser sends none of the accepted types to another origin without a preflight, which is never granted. */
+    /** A browser sends none of the accepted types to another origin without a preflight. */
     static Optional<Framing> of(@Nullable String contentType, boolean isStream) {
         String type =
                 Objects.requireNonNullElse(contentType, "").split(";", 2)[0].strip();

@@ -1,5 +1,6 @@
 package dev.balsa.broker.http;
 
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.http.ReadOnlyHandler.Reply;
 import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.security.BrokerTls;
@@ -12,9 +13,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.ArrayByteBufferPool;
 import org.eclipse.jetty.server.Handler;
-import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.ErrorHandler;
@@ -34,16 +34,18 @@ public final class HttpListener {
     private static final int MAX_SCRAPES = 4;
     private static final int MAX_EXTENSION_REQUESTS = 16;
     private static final int MAX_THREADS = MAX_SCRAPES + MAX_EXTENSION_REQUESTS + 5;
-    private static final int MAX_WAITING_REQUESTS = 64;
-    /** Also bounds the queue of the thread pool. */
-    private static final int MAX_CONNECTIONS = 256;
+    private static final int MAX_WAITING_REQUESTS = 256;
+    /** Thousands of clients may reconnect at once. The kernel may lower it. */
+    private static final int ACCEPT_QUEUE = 8_192;
+
+    /** Jetty's default would keep an eighth of the heap in unused buffers. */
+    private static final int POOLED_BYTES = 1 << 20;
+
+    private static final int MAX_POOLED_BUFFER_BYTES = 64 << 10;
 
     static final int MAX_BODY_BYTES = 4 << 20;
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
-    /** Applies while all connections are in use, so that idle ones cannot lock out the probes. */
-    private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(1);
-
     private static final Duration STOP_TIMEOUT = Duration.ofMillis(200);
 
     private final Server server;
@@ -56,7 +58,8 @@ public final class HttpListener {
     public static HttpListener start(
             Endpoint endpoint, NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions)
             throws IOException {
-        return start(endpoint, null, WrongPortLog.silent(), node, metrics, extensions);
+        return start(
+                endpoint, null, WrongPortLog.silent(), new HttpBudget(System::nanoTime), node, metrics, extensions);
     }
 
     /**
@@ -67,6 +70,7 @@ public final class HttpListener {
             Endpoint endpoint,
             @Nullable BrokerTls tls,
             WrongPortLog wrongPorts,
+            HttpBudget budget,
             NodeAccess node,
             NodeMetrics metrics,
             List<HttpExtension> extensions)
@@ -76,24 +80,23 @@ public final class HttpListener {
         threads.setDaemon(true);
         threads.setReservedThreads(0);
         threads.setStopTimeout(STOP_TIMEOUT.toMillis());
-        Server server = new Server(threads, new ScheduledExecutorScheduler("balsa-http-timer", true), null);
+        var buffers = new ArrayByteBufferPool(
+                0, HttpProtocols.INPUT_BUFFER_BYTES, MAX_POOLED_BUFFER_BYTES, -1, POOLED_BYTES, POOLED_BYTES);
+        Server server = new Server(threads, new ScheduledExecutorScheduler("balsa-http-timer", true), buffers);
 
-        HttpConfiguration http = new HttpConfiguration();
-        http.setSendServerVersion(false);
-        // Without an acceptor thread, Jetty drains the accept queue past the connection limit and closes the excess.
-        ServerConnector connector = new InspectedConnector(server, http, tls, wrongPorts);
+        ServerConnector connector = new BudgetedConnector(server, budget, tls, wrongPorts);
         connector.setHost(endpoint.host());
         connector.setPort(endpoint.port());
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
-        connector.setAcceptQueueSize(MAX_CONNECTIONS);
+        connector.setAcceptQueueSize(ACCEPT_QUEUE);
         server.addConnector(connector);
-        server.addBean(connectionLimit(server, connector));
 
         ErrorHandler errors = new ErrorHandler();
         errors.setShowStacks(false);
         errors.setDefaultResponseMimeType("text/plain");
         server.setErrorHandler(errors);
-        server.setHandler(routes(node, metrics, extensions));
+        server.setHandler(Compression.around(
+                routes(node, metrics, ApiHandler.create(node, budget, wrongPorts), extensions), budget));
         try {
             server.start();
         } catch (Exception e) {
@@ -108,26 +111,7 @@ public final class HttpListener {
         return new HttpListener(server);
     }
 
-    /** While the limit is reached, both the connector and its connections have the short idle timeout. */
-    private static NetworkConnectionLimit connectionLimit(Server server, ServerConnector connector) {
-        NetworkConnectionLimit connections = new NetworkConnectionLimit(MAX_CONNECTIONS, server) {
-            @Override
-            protected void limit() {
-                connector.setIdleTimeout(SHORT_IDLE_TIMEOUT.toMillis());
-                super.limit();
-            }
-
-            @Override
-            protected void unlimit() {
-                connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
-                super.unlimit();
-            }
-        };
-        connections.setEndPointIdleTimeout(SHORT_IDLE_TIMEOUT.toMillis());
-        return connections;
-    }
-
-    private static Handler routes(NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions) {
+    private static Handler routes(NodeAccess node, NodeMetrics metrics, Handler api, List<HttpExtension> extensions) {
         Handler.Sequence added = new Handler.Sequence();
         extensions.forEach(extension -> added.addHandler(extension.createHandler(node)));
         SizeLimitHandler bounded = new SizeLimitHandler(MAX_BODY_BYTES, -1);
@@ -143,7 +127,7 @@ public final class HttpListener {
                 new ReadOnlyHandler("/healthz", () -> probe(node.status(), NodeStatus::live)),
                 new ReadOnlyHandler("/readyz", () -> probe(node.status(), NodeStatus::isReady)),
                 scrapes,
-                new ApiHandler(node),
+                api,
                 limit(MAX_EXTENSION_REQUESTS, bounded));
     }
 

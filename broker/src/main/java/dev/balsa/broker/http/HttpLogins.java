@@ -9,6 +9,7 @@ import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -22,23 +23,39 @@ final class HttpLogins {
 
     private HttpLogins() {}
 
+    /** The future is usually complete already. It fails with a {@link FailureException}. */
+    static CompletableFuture<Principal> logIn(Authenticator authenticator, Request request, Duration timeout) {
+        // The copy keeps the timeout from failing other requests that wait for the same login.
+        return session(authenticator, request)
+                .authenticate(request.getHeaders().get(HttpHeader.AUTHORIZATION))
+                .copy()
+                .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .exceptionallyCompose(thrown -> Futures.failed(
+                        thrown instanceof TimeoutException
+                                ? Failure.of(
+                                        ErrorReason.AUTHENTICATION_UNAVAILABLE, "the login timed out; retry shortly")
+                                : Futures.failure(thrown)));
+    }
+
+    private static LoginSession session(Authenticator authenticator, Request request) {
+        ConnectionMetaData connection = request.getConnectionMetaData();
+        // The streams of an HTTP/2 connection arrive on several threads.
+        synchronized (connection.getConnection()) {
+            if (connection.getAttribute(SESSION) == null) {
+                connection.setAttribute(
+                        SESSION, authenticator.newSession("http", host(request), TlsConnectors.certificates(request)));
+            }
+            return (LoginSession) connection.getAttribute(SESSION);
+        }
+    }
+
     /** Blocks while a password or token is verified. */
     static Principal authenticate(Authenticator authenticator, Request request, Duration timeout)
             throws FailureException {
-        ConnectionMetaData connection = request.getConnectionMetaData();
-        if (connection.getAttribute(SESSION) == null) {
-            connection.setAttribute(
-                    SESSION, authenticator.newSession("http", host(request), TlsConnectors.certificates(request)));
-        }
         try {
-            return ((LoginSession) connection.getAttribute(SESSION))
-                    .authenticate(request.getHeaders().get(HttpHeader.AUTHORIZATION))
-                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return logIn(authenticator, request, timeout).get();
         } catch (ExecutionException e) {
             throw Futures.failure(e.getCause()).toException();
-        } catch (TimeoutException e) {
-            throw Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, "the login timed out; retry shortly")
-                    .toException();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Failure.of(ErrorReason.SHUTTING_DOWN, "this broker is stopping; use another one")

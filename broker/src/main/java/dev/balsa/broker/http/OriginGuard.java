@@ -14,14 +14,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.Request;
 
 /**
  * Keeps other web sites from using the console or the API through a visitor's browser. Each check returns the reason
  * for a rejection, with a remedy.
  *
  * @param hosts the allowed host names, in lower case
+ * @param origins the other origins that may call the API, in lower case
  */
-public record OriginGuard(Set<String> hosts) {
+public record OriginGuard(Set<String> hosts, Set<String> origins) {
     /** Browsers do not look up an IP address, so it cannot be rebound. */
     private static final Pattern IP_ADDRESS = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.]+]");
 
@@ -40,12 +42,13 @@ public record OriginGuard(Set<String> hosts) {
                 Stream.of(Stream.of("localhost"), listeners, config.get(BrokerKeys.HTTP_ALLOWED_HOSTS).stream())
                         .flatMap(names -> names)
                         .map(OriginGuard::lowerCase)
-                        .collect(Collectors.toUnmodifiableSet()));
+                        .collect(Collectors.toUnmodifiableSet()),
+                Set.copyOf(config.get(BrokerKeys.HTTP_ALLOWED_ORIGINS)));
     }
 
     /** Against DNS rebinding: a foreign name that resolves to this broker would be its own origin to the browser. */
-    public Optional<String> checkHost(HttpFields headers) {
-        String host = PORT.matcher(authority(headers)).replaceFirst("");
+    public Optional<String> checkHost(Request request) {
+        String host = PORT.matcher(authority(request)).replaceFirst("");
         return hosts.contains(host) || IP_ADDRESS.matcher(host).matches()
                 ? Optional.empty()
                 : Optional.of("this broker is not served under the name " + TopicName.quoted(host)
@@ -54,23 +57,32 @@ public record OriginGuard(Set<String> hosts) {
 
     /**
      * Against cross-site request forgery. Browsers send {@code Sec-Fetch-Site} only to HTTPS and loopback addresses,
-     * but {@code Origin} with every POST. A JSON body from another origin also needs a preflight, which is never
-     * granted.
+     * but {@code Origin} with every POST. A JSON body from another origin also needs a preflight, which only the
+     * listed origins are granted.
      */
-    public Optional<String> checkOrigin(HttpFields headers) {
+    public Optional<String> checkOrigin(Request request) {
+        HttpFields headers = request.getHeaders();
         String site = headers.get("Sec-Fetch-Site");
         String origin = headers.get(HttpHeader.ORIGIN);
-        List<String> ownOrigins = List.of("http://" + authority(headers), "https://" + authority(headers));
+        if (origin != null && origins.contains(lowerCase(origin))) {
+            return Optional.empty();
+        }
+        List<String> ownOrigins = List.of("http://" + authority(request), "https://" + authority(request));
         if ((site != null && !site.equals("same-origin") && !site.equals("none"))
                 || (origin != null && !ownOrigins.contains(lowerCase(origin)))) {
-            return Optional.of("the request comes from another origin; open the console directly, or make the proxy"
-                    + " pass the Host header unchanged");
+            return Optional.of("the request comes from another origin; open the console directly, make the proxy"
+                    + " pass the Host header unchanged, or add the page's origin to http.allowed.origins");
         }
         return Optional.empty();
     }
 
-    private static String authority(HttpFields headers) {
-        return lowerCase(Objects.requireNonNullElse(headers.get(HttpHeader.HOST), ""));
+    /** HTTP/2 has the authority in place of a {@code Host} header. */
+    private static String authority(Request request) {
+        String host = request.getHeaders().get(HttpHeader.HOST);
+        return lowerCase(
+                host != null
+                        ? host
+                        : Objects.requireNonNullElse(request.getHttpURI().getAuthority(), ""));
     }
 
     private static String lowerCase(String text) {

@@ -4,14 +4,13 @@ import dev.balsa.broker.security.BrokerTls;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
+import org.eclipse.jetty.alpn.server.ALPNServerConnectionFactory;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.DetectorConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.SslConnectionFactory;
@@ -22,11 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class TlsConnectors {
     private TlsConnectors() {}
 
-    /** @param tls null for plaintext */
-    static ConnectionFactory[] factories(HttpConfiguration http, @Nullable BrokerTls tls) {
-        if (tls == null) {
-            return new ConnectionFactory[] {new HttpConnectionFactory(http)};
-        }
+    static void requireTls(HttpConfiguration http) {
         // Plaintext is parsed only to tell the client what is wrong.
         http.addCustomizer((request, _) -> {
             if (session(request) == null) {
@@ -37,8 +32,14 @@ final class TlsConnectors {
         });
         // Probes and scrapers connect by IP address, which the certificate need not name.
         http.addCustomizer(new SecureRequestCustomizer(false));
-        SslConnectionFactory ssl = new SslConnectionFactory(new CurrentEngines(tls), HttpVersion.HTTP_1_1.asString());
-        return new ConnectionFactory[] {new DetectorConnectionFactory(ssl), new HttpConnectionFactory(http)};
+    }
+
+    /** Offers both protocols with ALPN. A client without it gets HTTP/1.1. */
+    static ConnectionFactory[] factories(BrokerTls tls, ConnectionFactory http1, ConnectionFactory http2) {
+        var alpn = new ALPNServerConnectionFactory(http2.getProtocol(), "http/1.1");
+        alpn.setDefaultProtocol(http1.getProtocol());
+        var ssl = new SslConnectionFactory(new CurrentEngines(tls), alpn.getProtocol());
+        return new ConnectionFactory[] {new DetectorConnectionFactory(ssl), http1, alpn, http2};
     }
 
     /** Returns the chain that the client has presented, which is not validated yet; empty if there is none. */

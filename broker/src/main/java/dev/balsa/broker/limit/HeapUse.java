@@ -18,7 +18,7 @@ public enum HeapUse {
     QUEUE_STATE(Kind.STATE, 128, 16, "Unfinished records of queues, and their keys"),
     SHARE_SESSIONS(Kind.STATE, 512, 16, "Sessions of Kafka share consumers"),
     CONNECTIONS(Kind.STATE, 256, 8, "gRPC and Kafka connections"),
-    HTTP(Kind.STATE, 256, 8, "HTTP connections and waiting calls"),
+    HTTP(Kind.STATE, 128, 5, "HTTP connections, their calls, and buffers for JSON and compression"),
 
     STATE_CACHE(Kind.CACHE, 64, 9, "Idle producers, transactional ids and groups"),
     FETCH_SESSIONS(Kind.CACHE, 512, 32, "Fetch sessions"),

@@ -13,8 +13,11 @@ public enum Limit {
             Unit.COUNT,
             Effect.REJECTION,
             "close unused clients, or raise max.connections and the open file limit of the process"),
-    HTTP_CALLS(Unit.COUNT, Effect.BACKPRESSURE, "send fewer calls at once, or use gRPC"),
-    HTTP_WAITING_CALLS(Unit.COUNT, Effect.REJECTION, "spread HTTP consumers over the brokers, or use gRPC"),
+    HTTP_CALLS(Unit.COUNT, Effect.REJECTION, "send fewer calls at once, or raise the heap and the open file limit"),
+    HTTP_WAITING_CALLS(
+            Unit.COUNT,
+            Effect.REJECTION,
+            "spread HTTP consumers over the brokers, or raise the heap and the open file limit"),
     REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
     PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics or, for up to 100,000, raise the heap of every node"),
     ACLS(Unit.COUNT, Effect.NOTICE, "delete unused ACLs, or replace literal ones by prefixed ones"),

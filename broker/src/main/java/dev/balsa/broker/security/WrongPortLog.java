@@ -79,7 +79,9 @@ public final class WrongPortLog {
             return false;
         }
         Listener spoken = reached == Listener.PEER ? Listener.GRPC : reached;
-        Listener wanted = greeting.listener();
+        // The HTTP listener speaks HTTP/2 too, and recognizes gRPC by its content type.
+        Listener wanted =
+                reached == Listener.HTTP && greeting.listener() == Listener.GRPC ? reached : greeting.listener();
         if (wanted != null && wanted != spoken) {
             report(wanted, reached, from);
             // A proxy in between may have added the application protocol.

@@ -104,11 +104,7 @@ public final class Broker implements AutoCloseable {
                     : new BrokerMonitoring(
                             context,
                             new BrokerAccess(
-                                    api,
-                                    layer.memory(),
-                                    node.security().authenticator(),
-                                    listeners.local,
-                                    control.httpCalls),
+                                    api, layer.memory(), node.security().authenticator(), listeners.local),
                             metadata,
                             replication,
                             machines,

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
 import dev.balsa.broker.config.BrokerConfig;
@@ -575,11 +576,21 @@ public final class BrokerSettings {
 
     /** Returns {@code max.connections}, or what storage and the peers leave of the process's file descriptors. */
     int maxConnections(long maxOpenFiles, int nodes) {
-        long left = maxOpenFiles
+        long left = clientDescriptors(maxOpenFiles, nodes);
+        return (int) Math.min(config.get(BrokerKeys.MAX_CONNECTIONS), Math.max(MIN_CONNECTIONS, left));
+    }
+
+    /** The HTTP listener gets the descriptors that {@code max.connections} leaves, beside its part of the others. */
+    int maxHttpConnections(long maxOpenFiles, int nodes) {
+        long left = clientDescriptors(maxOpenFiles, nodes) - maxConnections(maxOpenFiles, nodes);
+        return Math.clamp(left + HttpBudget.MIN_CONNECTIONS, HttpBudget.MIN_CONNECTIONS, Integer.MAX_VALUE);
+    }
+
+    private long clientDescriptors(long maxOpenFiles, int nodes) {
+        return maxOpenFiles
                 - store().maxFileDescriptors(maxOpenFiles, dataDirectories().size())
                 - OTHER_DESCRIPTORS
                 - (long) DESCRIPTORS_PER_NODE * nodes;
-        return (int) Math.min(config.get(BrokerKeys.MAX_CONNECTIONS), Math.max(MIN_CONNECTIONS, left));
     }
 
     /** Empty if leader balancing is disabled. */

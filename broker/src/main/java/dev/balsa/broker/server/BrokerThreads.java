@@ -35,7 +35,10 @@ record BrokerThreads(
     private static final int MAX_QUEUED_CALLS = 10_000;
     private static final int MAX_VALIDATION_THREADS = 4;
     private static final int COLD_READ_THREADS = 2;
-    private static final int MAX_QUEUED_COLD_READS = 1_000;
+    /** One commit can wake thousands of long polls, which all read its records. */
+    private static final int MAX_QUEUED_COLD_READS = 20_000;
+
+    private static final int MAX_QUEUED_BACKLOG_READS = 1_000;
     private static final long STOP_SECONDS = 10;
 
     static BrokerThreads start(BrokerPlatform platform, ResourceStack opened) {
@@ -49,7 +52,7 @@ record BrokerThreads(
                 platform.workers("balsa-state-", 1, 0),
                 platform.workers("balsa-repair-", 1, 0),
                 platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS),
-                platform.workers("balsa-cold-read-backlog-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS));
+                platform.workers("balsa-cold-read-backlog-", COLD_READ_THREADS, MAX_QUEUED_BACKLOG_READS));
         opened.awaitOnClose("derived state writer", stop(threads.state()));
         opened.awaitOnClose("repairs", stop(threads.repairs()));
         opened.awaitOnClose("replica worker", stop(threads.replicas()));

@@ -4,7 +4,6 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
-import dev.balsa.broker.api.memory.HttpCallBudget;
 import dev.balsa.broker.api.queue.ShareSessions;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
@@ -18,6 +17,7 @@ import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -68,7 +68,6 @@ final class ControlPlane {
     final FetchSessions fetchSessions;
     final ShareSessions shareSessions;
     final ConnectionBudget connections;
-    final HttpCallBudget httpCalls;
     final ConditionMonitor conditions;
     final ObjectStoreMonitor objectStore;
     final BrokerSession session;
@@ -144,7 +143,13 @@ final class ControlPlane {
                 context.threads()::scheduleUnlessStopped);
         shareSessions = new ShareSessions(platform.heapBytes());
         connections = connectionBudget(context, metadata);
-        httpCalls = new HttpCallBudget(connections);
+        long maxOpenFiles = context.dependencies().files().maxOpenFiles();
+        node.httpBudget()
+                .useLimits(
+                        context.heap().account(HeapUse.HTTP),
+                        () -> context.settings()
+                                .maxHttpConnections(
+                                        maxOpenFiles, metadata.image().brokers().size()));
         BrokerTls tls = node.security().tls();
         conditions = new ConditionMonitor(
                 new ConditionMonitor.Sources(
@@ -152,7 +157,7 @@ final class ControlPlane {
                                         machines.limits(),
                                         memory.limits(),
                                         context.settings().httpListener().isPresent()
-                                                ? httpCalls.limits()
+                                                ? node.httpBudget().limits()
                                                 : List.<LimitUsage>of(),
                                         List.of(fetchSessions.usage(), shareSessions.usage(), connections.usage()))
                                 .flatMap(List::stream)

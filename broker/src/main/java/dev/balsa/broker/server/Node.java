@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.bootstrap.ClusterFormation;
 import dev.balsa.broker.bootstrap.Discovery;
 import dev.balsa.broker.bootstrap.Eviction;
@@ -67,6 +68,7 @@ public final class Node implements AutoCloseable {
 
     private Map<Integer, String> reached = Map.of();
     private long ticks;
+    private final HttpBudget httpBudget;
     private final long createdNanos;
     private volatile boolean closed;
     private final AtomicReference<@Nullable String> endReason = new AtomicReference<>();
@@ -85,6 +87,7 @@ public final class Node implements AutoCloseable {
                 end.accept(reason);
             }
         };
+        httpBudget = new HttpBudget(dependencies.clock());
         createdNanos = dependencies.clock().nanos();
         directories = new Provisioning(dependencies.files(), settings.dataDirectories(), dependencies.ids());
         BrokerPlatform platform = dependencies.platform();
@@ -197,6 +200,10 @@ public final class Node implements AutoCloseable {
 
     Prober prober() {
         return prober;
+    }
+
+    HttpBudget httpBudget() {
+        return httpBudget;
     }
 
     /** Frees the peer port for the broker, which must serve the returned service there. */

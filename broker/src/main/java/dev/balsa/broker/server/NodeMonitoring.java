@@ -46,8 +46,8 @@ final class NodeMonitoring implements NodeAccess {
         NodeMonitoring access = new NodeMonitoring(node, config);
         BrokerTls tls = node.security().tls();
         BrokerTls https = tls != null && tls.coversHttp() ? tls : null;
-        HttpListener listener =
-                HttpListener.start(endpoint, https, node.security().wrongPorts(), access, access.metrics, extensions);
+        HttpListener listener = HttpListener.start(
+                endpoint, https, node.security().wrongPorts(), node.httpBudget(), access, access.metrics, extensions);
         LOG.info(
                 "Serving the API, /metrics, /healthz and /readyz at {}://{}",
                 https == null ? "http" : "https",

@@ -30,6 +30,7 @@ import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.testing.Copy;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -43,6 +44,8 @@ import org.junit.jupiter.api.Test;
 
 /** Unary fetch and offset lookups: record formats, long polling, limits, forwarding and errors. */
 class FetchServiceTest {
+    private static final int MAX_WAITERS = 1_000;
+
     private final GrpcFixture rpc = newFixture();
     private final ReplicaFixture world = rpc.world;
 
@@ -198,9 +201,8 @@ class FetchServiceTest {
 
     @Test
     void cancelledFetchFreesItsWaiter() {
-        PartitionSettings few = PartitionSettings.DEFAULT;
         List<RecordedCall<FetchRequest, FetchResponse>> all = new ArrayList<>();
-        for (int i = 0; i < few.maxFetchWaiters(); i++) {
+        for (int i = 0; i < MAX_WAITERS; i++) {
             all.add(fetch(request(0).setMaxWaitMs(30_000)));
         }
         RecordedCall<FetchRequest, FetchResponse> tooMany = fetch(request(0).setMaxWaitMs(30_000));
@@ -498,7 +500,10 @@ class FetchServiceTest {
 
     private static GrpcFixture newFixture() {
         try {
-            return new GrpcFixture();
+            PartitionSettings settings = Copy.of(PartitionSettings.DEFAULT)
+                    .with(PartitionSettings::maxFetchWaiters, MAX_WAITERS)
+                    .build();
+            return new GrpcFixture(new ReplicaFixture(settings), ClientMemory.withDefaults());
         } catch (IOException e) {
             throw new AssertionError(e);
         }

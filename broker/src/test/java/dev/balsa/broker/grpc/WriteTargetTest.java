@@ -72,14 +72,32 @@ class WriteTargetTest {
     void clientThatHasChosenWritesToPartitionZero() {
         for (PartitionWrite.Builder write : List.of(
                 keyed("orders", "a").setTarget(GrpcFixture.TARGET),
-                keyed("orders", "a").setProducer(PRODUCER),
-                keyed("orders", "a").setLeaderEpoch(1),
+                keyed("orders", "a").setTarget(GrpcFixture.TARGET).setProducer(PRODUCER),
                 keyed("orders", ""),
-                keyed("orders").setEncodedBatch(ByteString.copyFrom(Batches.bytes(ProducerStamp.NONE, "a"))))) {
+                encoded().setTarget(GrpcFixture.TARGET))) {
             PartitionWriteResult result = result(write);
             assertTrue(result.hasAppended(), result::toString);
             assertEquals(GrpcFixture.TARGET, result.getTarget());
         }
+    }
+
+    @Test
+    void keysDecideDespiteProducerAndLeaderEpoch() {
+        for (PartitionWrite.Builder write : List.of(
+                keyed("orders", "a", "a").setProducer(PRODUCER),
+                keyed("orders", "a").setProducer(PRODUCER).setTarget(ANY),
+                keyed("orders", "a").setProducer(PRODUCER).setExpectedEndOffset(0),
+                keyed("orders", "a").setLeaderEpoch(1))) {
+            assertEquals(1, result(write).getTarget().getPartition());
+        }
+        assertEquals(0, rpc.world.group.proposals());
+    }
+
+    @Test
+    void encodedBatchMustNameOneOfSeveralPartitions() {
+        assertEquals("INVALID_REQUEST", result(encoded()).getError().getReason());
+        stream(encoded()).error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST");
+        assertEquals(0, rpc.world.group.proposals());
     }
 
     @Test
@@ -94,16 +112,19 @@ class WriteTargetTest {
     @Test
     void impossibleCombinationsWriteNothing() {
         for (PartitionWrite.Builder write : List.of(
-                keyed("orders", "a").setTarget(ANY).setProducer(PRODUCER),
+                keyed("orders", "").setTarget(ANY).setProducer(PRODUCER),
+                keyed("orders", "a", "abc").setProducer(PRODUCER),
+                keyed("orders", "a", "").setProducer(PRODUCER),
+                keyed("orders", "a", "abc").setLeaderEpoch(1),
                 keyed("orders").setTarget(ANY).setEncodedBatch(ByteString.EMPTY),
                 keyed("orders", "").setTarget(ANY).setExpectedEndOffset(0),
-                keyed("orders", "a").setProducer(PRODUCER).setExpectedEndOffset(0),
                 keyed("orders", "a", "abc").setExpectedEndOffset(0),
                 keyed("orders", "").setExpectedEndOffset(-1))) {
             produce(write, AckLevel.ACK_LEVEL_QUORUM).error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST");
         }
         produce(keyed("orders", "").setExpectedEndOffset(0), AckLevel.ACK_LEVEL_LEADER)
                 .error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST");
+        stream(keyed("orders", "a").setProducer(PRODUCER)).error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST");
         stream(keyed("orders", "a")).error(Status.Code.INVALID_ARGUMENT, "INVALID_REQUEST");
         assertEquals(0, rpc.world.group.proposals());
     }
@@ -182,6 +203,10 @@ class WriteTargetTest {
     private void commit() {
         rpc.world.group.run();
         rpc.world.group.commitAll();
+    }
+
+    private static PartitionWrite.Builder encoded() {
+        return keyed("orders").setEncodedBatch(ByteString.copyFrom(Batches.bytes(ProducerStamp.NONE, "a")));
     }
 
     private static PartitionWrite.Builder keyed(String topic, String... keys) {

@@ -98,7 +98,7 @@ class HttpListenerTest implements NodeAccess {
     }
 
     @Test
-    @Tag("full") // Only the time tells the short idle timeout from the usual one.
+    @Tag("full") // Only the time tells an eviction from the idle timeout.
     void idleConnectionsDoNotLockOutProbes() throws Exception {
         timeout = Duration.ofSeconds(20);
         List<Socket> idle = new ArrayList<>();

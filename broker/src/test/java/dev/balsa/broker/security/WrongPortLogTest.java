@@ -34,7 +34,7 @@ class WrongPortLogTest {
         ",HTTP,true,",
         "h2 http/1.1,HTTP,true,",
         "h2,KAFKA,true,a:9092",
-        "h2,HTTP,true,a:9092",
+        "h2,HTTP,true,",
         "h2 http/1.1,KAFKA,true,a:9292",
         ",GRPC,true,set kafka.listener",
         ",KAFKA,false,has no TLS"

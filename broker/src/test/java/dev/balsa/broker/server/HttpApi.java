@@ -42,12 +42,19 @@ final class HttpApi implements AutoCloseable {
     }
 
     InputStream stream(HttpRequest.Builder request) throws Exception {
-        return client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream())
-                .body();
+        return respond(request).body();
+    }
+
+    HttpResponse<InputStream> respond(HttpRequest.Builder request) throws Exception {
+        return client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
     }
 
     String get(String path) throws Exception {
-        return send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)));
+        return send(to(path));
+    }
+
+    HttpRequest.Builder to(String path) {
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path));
     }
 
     /** Sends a request on a connection of its own, and reads nothing. */

@@ -4,19 +4,25 @@ import static dev.balsa.broker.server.HttpApi.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.api.memory.HttpCallBudget;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.Socket;
+import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.zip.GZIPInputStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -37,7 +43,11 @@ class HttpApiTest {
     private static final String PRODUCE = "ProduceService/Produce";
     private static final String FETCH = "FetchService/Fetch";
     private static final String SUBSCRIBE = "FetchService/Subscribe";
+    private static final String RECEIVE = "QueueService/Receive";
+    private static final String ALLOW_ORIGIN = "Access-Control-Allow-Origin";
     private static final String LIST_TOPICS = "TopicService/ListTopics";
+
+    private static final String APP = "https://app.example";
 
     private LocalBrokers brokers;
     private HttpApi api;
@@ -48,6 +58,7 @@ class HttpApiTest {
     void start(@TempDir Path directory) throws Exception {
         brokers = new LocalBrokers(directory, 1, 1);
         brokers.option("http.listener", "127.0.0.1:" + brokers.frontEndPort(1))
+                .option("http.allowed.origins", APP)
                 .option("fault.injection.enable", "true")
                 .start(1);
         api = new HttpApi(brokers.frontEndPort(1));
@@ -65,6 +76,7 @@ class HttpApiTest {
         String name = "t" + ++topics;
         target = "'target':{'topic':'" + name + "','partition':0}";
         assertContains(api.call("TopicService/CreateTopic", "{'name':'" + name + "','partitions':1}"), "200 {");
+        eventually(() -> assertEquals(0, used("http-calls")));
         eventually(() -> assertContains(fetch(""), "'highWatermark':'0'"));
     }
 
@@ -125,6 +137,128 @@ class HttpApiTest {
     }
 
     @Test
+    void listedOriginMayCallTheApiButNotWithTheBrowsersCredentials() throws Exception {
+        HttpHeaders granted = preflight(APP);
+        assertEquals(Optional.of(APP), granted.firstValue(ALLOW_ORIGIN));
+        assertContains(granted.firstValue("Access-Control-Allow-Headers").orElseThrow(), "Authorization");
+        assertEquals(Optional.empty(), granted.firstValue("Access-Control-Allow-Credentials"));
+        assertEquals(Optional.empty(), preflight("https://appxexample").firstValue(ALLOW_ORIGIN));
+
+        HttpResponse<InputStream> error = api.respond(api.request("TopicService/GetTopic", "{'name':'none'}")
+                .header("Origin", APP)
+                .header("Sec-Fetch-Site", "cross-site"));
+        assertEquals(404, error.statusCode());
+        assertEquals(Optional.of(APP), error.headers().firstValue(ALLOW_ORIGIN));
+        assertEquals(
+                Optional.empty(),
+                api.respond(api.to("/metrics").header("Origin", APP)).headers().firstValue(ALLOW_ORIGIN));
+    }
+
+    private HttpHeaders preflight(String origin) throws Exception {
+        return api.respond(api.to("/balsa.v1." + LIST_TOPICS)
+                        .method("OPTIONS", HttpRequest.BodyPublishers.noBody())
+                        .header("Origin", origin)
+                        .header("Access-Control-Request-Method", "POST"))
+                .headers();
+    }
+
+    @Test
+    void compressedStreamDeliversEachResponseAtOnce() throws Exception {
+        produce("{'valueText':'first'}");
+        HttpResponse<InputStream> response =
+                api.respond(api.request(SUBSCRIBE, "{" + target + "}").header("Accept-Encoding", "gzip"));
+        assertEquals(Optional.of("gzip"), response.headers().firstValue("Content-Encoding"));
+        try (InputStream in = new GZIPInputStream(response.body())) {
+            assertContains(nextLine(in), "'nextOffset':'1'");
+            byte[] noise = new byte[200_000];
+            new Random(1).nextBytes(noise);
+            String value = Base64.getEncoder().encodeToString(noise);
+            produce("{'value':'" + value + "'}");
+            String line = nextLine(in);
+            while (!line.contains("'nextOffset':'2'")) {
+                line = nextLine(in);
+            }
+            assertTrue(line.contains(value));
+            // Ends the stream, so that nothing but a flush can have delivered these lines before.
+            api.call("TopicService/DeleteTopic", "{'name':'t" + topics + "'}");
+            assertContains(new String(in.readAllBytes(), StandardCharsets.UTF_8), "{\"error\":");
+        }
+    }
+
+    /** A reader would block for more than the line. */
+    private static String nextLine(InputStream in) throws IOException {
+        var line = new StringBuilder();
+        for (int next = in.read(); next != '\n'; next = in.read()) {
+            assertTrue(next >= 0);
+            line.append(next == '"' ? '\'' : (char) next);
+        }
+        return line.toString();
+    }
+
+    @Test
+    void streamsBeyondTheBudgetOfCompressorsAreSentPlain() throws Exception {
+        produce("{'valueText':'" + "a".repeat(5_000) + "'}");
+        List<InputStream> streams = new ArrayList<>();
+        try {
+            for (String encoding = "gzip"; encoding.equals("gzip"); ) {
+                assertTrue(streams.size() < 500);
+                HttpResponse<InputStream> response =
+                        api.respond(api.request(SUBSCRIBE, "{" + target + "}").header("Accept-Encoding", "gzip"));
+                streams.add(response.body());
+                encoding = response.headers().firstValue("Content-Encoding").orElse("");
+            }
+            assertContains(nextLine(streams.getLast()), "'nextOffset':'1'");
+
+            HttpResponse<InputStream> unary = api.respond(
+                    api.request(FETCH, "{'partitions':[{" + target + "}]}").header("Accept-Encoding", "gzip"));
+            assertContains(nextLine(new GZIPInputStream(unary.body())), "'nextOffset':'1'");
+        } finally {
+            for (InputStream stream : streams) {
+                stream.close();
+            }
+        }
+    }
+
+    @Test
+    void compressedRequestIsNotInflated() throws Exception {
+        assertContains(api.send(api.request(LIST_TOPICS, "{}").header("Content-Encoding", "gzip")), "501 {");
+    }
+
+    @Test
+    void cancelledHttp2StreamEndsItsReceiveAndLeavesTheConnection() throws Exception {
+        String receive = "{'group':'g','topic':'t" + topics + "','waitMs':60000}";
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            var text = HttpResponse.BodyHandlers.ofString();
+            assertEquals(
+                    HttpClient.Version.HTTP_2,
+                    client.send(api.to("/healthz").build(), text).version());
+            var waiting = client.sendAsync(api.request(RECEIVE, receive).build(), text);
+            eventually(() -> assertEquals(1, used("http-waiting-calls")));
+
+            waiting.cancel(true);
+            eventually(() -> assertEquals(0, used("http-calls")));
+            produce("{'valueText':'job'}");
+
+            assertContains(
+                    client.send(api.request(RECEIVE, receive).build(), text).body(), "\"deliveryCount\":1");
+        }
+    }
+
+    @Test
+    void uploadThatStallsCountsAsWaiting() throws Exception {
+        try (Socket socket = new Socket("127.0.0.1", brokers.frontEndPort(1))) {
+            String start =
+                    "POST /balsa.v1.%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{"
+                            .formatted(LIST_TOPICS);
+            socket.getOutputStream().write(start.getBytes(StandardCharsets.US_ASCII));
+            eventually(() -> assertEquals(1, used("http-waiting-calls")));
+
+            socket.getOutputStream().write('}');
+            assertContains(nextLine(socket.getInputStream()), " 200 ");
+        }
+    }
+
+    @Test
     void subscriptionSendsALinePerResponseAndEndsWithItsError() throws Exception {
         produce("{'valueText':'first'}");
         try (BufferedReader lines = lines(api.stream(api.request(SUBSCRIBE + "?values=text", "{" + target + "}")))) {
@@ -170,16 +304,14 @@ class HttpApiTest {
     }
 
     @Test
-    void waitingCallsAreLimitedStarveNothingAndEndOnDisconnect() throws Exception {
+    void waitingCallsStarveNothingAndEndOnDisconnect() throws Exception {
         List<Socket> sockets = new ArrayList<>();
         try {
-            for (int i = 0; i < HttpCallBudget.MAX_WAITING_CALLS; i++) {
+            for (int i = 0; i < 300; i++) {
                 sockets.add(api.open("localhost", SUBSCRIBE, "{" + target + "}"));
             }
             eventually(() -> assertEquals(sockets.size(), used("http-waiting-calls")));
 
-            assertContains(
-                    api.call(FETCH, "{'partitions':[{" + target + "}],'maxWaitMs':1}"), "429 {", "http-waiting-calls");
             assertContains(fetch(""), "200 {");
             assertContains(api.get("/healthz"), "200 ok");
         } finally {
@@ -192,8 +324,9 @@ class HttpApiTest {
 
     @Test
     void disconnectCancelsALongPoll() throws Exception {
-        api.open("localhost", FETCH, "{'partitions':[{" + target + "}],'maxWaitMs':30000}")
-                .close();
+        Socket socket = api.open("localhost", FETCH, "{'partitions':[{" + target + "}],'maxWaitMs':30000}");
+        eventually(() -> assertEquals(1, used("http-waiting-calls")));
+        socket.close();
 
         eventually(() -> assertContains(api.get("/metrics"), "code='CANCELLED',method='Fetch'"));
     }

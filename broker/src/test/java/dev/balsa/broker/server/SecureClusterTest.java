@@ -590,12 +590,16 @@ class SecureClusterTest {
     }
 
     private X509Certificate servedCertificate(int port) throws Exception {
-        try (SSLSocket socket = connect(port)) {
+        try (SSLSocket socket = connect(port, "h2")) {
             return assertInstanceOf(X509Certificate.class, socket.getSession().getPeerCertificates()[0]);
         }
     }
 
     private SSLSocket connect(int port) throws IOException, GeneralSecurityException {
+        return connect(port, "http/1.1");
+    }
+
+    private SSLSocket connect(int port, String protocol) throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
                 TlsIdentity.read(brokerFiles.certificate(), brokerFiles.key())
@@ -605,7 +609,7 @@ class SecureClusterTest {
                 null);
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
         SSLParameters parameters = socket.getSSLParameters();
-        parameters.setApplicationProtocols(new String[] {"h2", "http/1.1"});
+        parameters.setApplicationProtocols(new String[] {protocol});
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;

@@ -55,6 +55,22 @@ class KeyedWritesTest {
     }
 
     @Test
+    void idempotentWriteReachesThePartitionOfItsKeyOnceThroughEveryBroker() {
+        long producerId = TextCalls.of(cluster)
+                .untilAccepted(ProduceServiceGrpc.getInitProducerMethod(), "")
+                .getProducerId();
+        String write =
+                "writes {target {topic: 'once'} producer {producer_id: %d} records {records {key: '%s' value: 'v'}}}"
+                        .formatted(producerId, KEYS[2]);
+        for (int via = 1; via <= 3; via++) {
+            PartitionWriteResult result = produce(via, write);
+            assertEquals(partition("once", 2), result.getTarget());
+            assertEquals(via > 1, result.getAppended().getDuplicate());
+        }
+        assertEquals(List.of("v"), via(1).readCommitted(partition("once", 2)));
+    }
+
+    @Test
     void transactionRetryReturnsTheOriginalPartitionsAfterTheTopicHasGrown() {
         String request = "transactional_id: 'keys' sequence: 1 " + keyed("topic: 'atomic'", KEYS);
         List<CommittedWrite> writes = via(1).write(request).getWritesList();

@@ -103,6 +103,15 @@ final class WatchedBroker implements AutoCloseable {
         return kibibytes(OFF_HEAP, jcmd("VM.native_memory", "summary"));
     }
 
+    /** Counts platform and virtual threads. */
+    int threads() throws IOException {
+        Path dump = log.resolveSibling("threads.txt").toAbsolutePath();
+        jcmd("Thread.dump_to_file", "-overwrite", dump.toString());
+        return (int) Files.readAllLines(dump).stream()
+                .filter(line -> line.startsWith("#"))
+                .count();
+    }
+
     long residentBytes() throws IOException {
         return kibibytes(RESIDENT, Files.readString(Path.of("/proc", Long.toString(process.pid()), "status")));
     }

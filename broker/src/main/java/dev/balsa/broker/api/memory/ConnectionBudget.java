@@ -6,16 +6,15 @@ import dev.balsa.broker.limit.Rejections;
 import java.util.function.IntSupplier;
 
 /**
- * Limits the client connections of all listeners together. A few gRPC connections are always admitted, so that Kafka
- * clients that leak connections cannot lock out the operator. Thread-safe.
+ * Limits the client connections of the gRPC and Kafka listeners together. A few gRPC connections are always admitted,
+ * so that Kafka clients that leak connections cannot lock out the operator. Thread-safe.
  */
 public final class ConnectionBudget {
     private static final int GUARANTEED_GRPC = 16;
 
     public enum Protocol {
         GRPC,
-        KAFKA,
-        HTTP
+        KAFKA
     }
 
     private final IntSupplier max;

@@ -23,10 +23,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Chooses the partitions of writes that name none. Clients whose stubs have no presence for the partition omit 0, so an
- * absent partition means 0 wherever the write shows that its client has chosen. Thread-safe.
+ * Chooses the partitions of writes that name none. A write whose keys it cannot follow is rejected, and never sent to
+ * partition 0 instead. Thread-safe.
  */
 public final class KeyPartitioner {
+    private static final String ONE_PARTITION =
+            "a write with producer, leader_epoch or expected_end_offset applies to one partition";
+
     private final WritePath.Dependencies shared;
     private final AccessControl accessControl;
     private final AtomicLong turn = new AtomicLong();
@@ -82,9 +85,10 @@ public final class KeyPartitioner {
         for (PartitionWrite write : writes) {
             if (leavesChoice(write)) {
                 SplitWrite split = splitOne(accessControl.of(context), write, Map.of(), 0);
-                // An unknown topic may be created before the write reaches it.
-                boolean isUnknown = split.failure() != null && split.failure().reason() == ErrorReason.UNKNOWN_TOPIC;
-                if (isUnknown
+                // An unknown topic may be created before the keys reach it.
+                ErrorReason undecided =
+                        write.hasEncodedBatch() ? ErrorReason.INVALID_REQUEST : ErrorReason.UNKNOWN_TOPIC;
+                if ((split.failure() != null && split.failure().reason() == undecided)
                         || write.getTarget().hasPartition()
                         || split.parts().stream()
                                 .anyMatch(part -> part.write().getTarget().getPartition() != 0)) {
@@ -130,8 +134,8 @@ public final class KeyPartitioner {
             if (split.failure() != null) {
                 shared.router().observer().onProduceError(split.failure().reason());
             }
-            if (write.hasExpectedEndOffset() && split.parts().size() > 1) {
-                throw invalid("expected_end_offset applies to one partition, but the keys belong to several");
+            if (isForOnePartition(write) && split.parts().size() > 1) {
+                throw invalid(ONE_PARTITION + ", but the keys belong to several, so send one write for each");
             }
             parts += split.parts().size();
             Failures.checkRange("the number of writes after partitioning by key", parts, 0, ProduceApi.MAX_WRITES);
@@ -144,7 +148,14 @@ public final class KeyPartitioner {
         String topic = write.getTarget().getTopic();
         try {
             access.require(AclOperation.WRITE, Resource.topic(topic));
-            return SplitWrite.of(write, shared.router().partitionCount(topic), spread);
+            int partitionCount = shared.router().partitionCount(topic);
+            if (!write.hasEncodedBatch()) {
+                return SplitWrite.of(write, partitionCount, spread);
+            }
+            if (partitionCount > 1) {
+                throw invalid("the broker does not read the keys of an encoded batch");
+            }
+            return SplitWrite.of(write, 0, 0);
         } catch (FailureException e) {
             return new SplitWrite(write, 0, List.of(), uncreated.getOrDefault(topic, e.failure()));
         }
@@ -154,19 +165,22 @@ public final class KeyPartitioner {
     private static boolean leavesChoice(PartitionWrite write) throws FailureException {
         boolean isAny = write.getTarget().getPartition() == SplitWrite.ANY_PARTITION;
         List<Record> records = write.getRecords().getRecordsList();
-        if (!isAny && (write.getTarget().hasPartition() || records.stream().noneMatch(SplitWrite::hasKey))) {
-            return false;
+        if (!isAny) {
+            return !write.getTarget().hasPartition()
+                    && (write.hasEncodedBatch() || records.stream().anyMatch(SplitWrite::hasKey));
         }
-        boolean isBound = records.isEmpty() || write.hasProducer() || write.getLeaderEpoch() != 0;
-        // Stubs that have these fields can also send partition 0.
-        if (isBound
-                && (isAny || write.hasExpectedEndOffset() || !write.getTopicId().isEmpty())) {
-            throw invalid("the broker chooses partitions only for a list of records without producer and leader_epoch");
+        if (records.isEmpty()) {
+            throw invalid("the broker chooses partitions only for a list of records");
         }
-        if (isAny && write.hasExpectedEndOffset() && !records.stream().allMatch(SplitWrite::hasKey)) {
-            throw invalid("expected_end_offset applies to one partition, but a record without a key may go to any");
+        if (isForOnePartition(write) && !records.stream().allMatch(SplitWrite::hasKey)) {
+            throw invalid(ONE_PARTITION + ", but a record without a key may go to any");
         }
-        return !isBound;
+        return true;
+    }
+
+    /** Sequences, epochs and offsets are all counted per partition. */
+    private static boolean isForOnePartition(PartitionWrite write) {
+        return write.hasProducer() || write.getLeaderEpoch() != 0 || write.hasExpectedEndOffset();
     }
 
     private static CompletableFuture<List<SplitWrite>> unsplit(List<PartitionWrite> writes) {

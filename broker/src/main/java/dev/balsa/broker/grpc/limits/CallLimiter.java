@@ -31,10 +31,21 @@ public final class CallLimiter implements ServerInterceptor {
     private static final int READY_THRESHOLD_BYTES = 4 << 10;
 
     private final Set<String> hot;
+    private final long callBytes;
 
     /** @param hot services and methods whose requests are parsed on network threads; others queue for a worker */
     public CallLimiter(Set<String> hot) {
+        this(hot, CALL_BYTES);
+    }
+
+    private CallLimiter(Set<String> hot, long callBytes) {
         this.hot = hot;
+        this.callBytes = callBytes;
+    }
+
+    /** Returns a limiter for a transport that charges its calls to a budget of its own. */
+    public static CallLimiter withoutCharge() {
+        return new CallLimiter(Set.of(), 0);
     }
 
     @Override
@@ -43,7 +54,7 @@ public final class CallLimiter implements ServerInterceptor {
         CallTracer tracer = CallTracer.current();
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
         tracer.memory().setPriority(priority(method));
-        if (!tracer.memory().reserve(CALL_BYTES)) {
+        if (callBytes > 0 && !tracer.memory().reserve(callBytes)) {
             reject(call, throttled("too many calls are open at this broker, or on this connection"));
             return new ServerCall.Listener<>() {};
         }

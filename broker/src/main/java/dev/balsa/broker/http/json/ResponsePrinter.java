@@ -5,43 +5,78 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Base64;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
- * Streams a serialized message as one line of JSON, so that a slow client holds only the serialized bytes. Fields
- * without presence are printed even at their defaults.
+ * Prints a serialized message as one line of JSON, a piece at a time, so that a slow client holds only the serialized
+ * bytes and no thread. Fields without presence are printed even at their defaults. Not thread-safe.
  */
 public final class ResponsePrinter {
-    /** A multiple of 3, so that only the last piece of base64 is padded. */
-    private static final int PIECE_BYTES = 3 << 10;
+    /** The bytes of a value that one step prints. A multiple of 3, so that only the last base64 is padded. */
+    private static final int STEP_BYTES = 384;
+
+    private static final int COUNTED_PIECE_BYTES = 16 << 10;
     /** Decodes as the default of every type. */
     private static final ByteString ZEROS = ByteString.copyFrom(new byte[Long.BYTES]);
 
-    private final RecordFormats formats;
-    private final OutputStream out;
-    private final Map<Descriptor, List<FieldDescriptor>> sortedFields = new HashMap<>();
-    private final StringBuilder pending = new StringBuilder();
-    private boolean needsComma;
-
-    private ResponsePrinter(RecordFormats formats, OutputStream out) {
-        this.formats = formats;
-        this.out = out;
+    /** Prints a bounded amount, and leaves the rest to {@link #later} steps. */
+    private interface Step {
+        void run() throws IOException;
     }
 
+    private final RecordFormats formats;
+    private final Map<Descriptor, List<FieldDescriptor>> sortedFields = new HashMap<>();
+    private final Deque<Step> steps = new ArrayDeque<>();
+    /** Each character stands for one byte of UTF-8. */
+    private StringBuilder pending = new StringBuilder();
+
+    private boolean needsComma;
+
     /** @param message as protobuf-java serializes it: known fields by number, then unknown ones, which are omitted */
-    public static void print(Descriptor type, ByteString message, RecordFormats formats, OutputStream out)
-            throws IOException {
-        var printer = new ResponsePrinter(formats, out);
-        printer.message(type, message);
-        printer.flush();
+    public ResponsePrinter(Descriptor type, ByteString message, RecordFormats formats) {
+        this.formats = formats;
+        later(() -> message(type, message));
+    }
+
+    /** Returns the bytes of the whole line, with its line break. */
+    public static int size(Descriptor type, ByteString message, RecordFormats formats) throws IOException {
+        var printer = new ResponsePrinter(type, message, formats);
+        int bytes = 0;
+        while (printer.hasNext()) {
+            bytes += printer.next(COUNTED_PIECE_BYTES).size();
+        }
+        return bytes;
+    }
+
+    public boolean hasNext() {
+        return !steps.isEmpty();
+    }
+
+    /** Returns the next piece. It is shorter only at the end, and at most about 2 KiB longer. */
+    public ByteString next(int bytes) throws IOException {
+        while (hasNext() && pending.length() < bytes) {
+            steps.pop().run();
+        }
+        String piece = pending.append(hasNext() ? "" : "\n").toString();
+        pending = new StringBuilder();
+        return UnsafeByteOperations.unsafeWrap(piece.getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    /** The step runs after those that are added after it, so a caller adds its own rest before it prints a part. */
+    private void later(Step step) {
+        steps.push(step);
     }
 
     private static CodedInputStream input(ByteString bytes) {
@@ -54,17 +89,27 @@ public final class ResponsePrinter {
         CodedInputStream in = input(message);
         in.readTag();
         open('{');
-        for (FieldDescriptor field : sortedFields.computeIfAbsent(type, ResponsePrinter::byNumber)) {
-            if (field.isRepeated()) {
-                repeated(field, in);
-            } else if (isAt(field, in)) {
-                singular(field, in);
-                in.readTag();
-            } else if (!field.hasPresence() && !isNull(field, message)) {
-                singular(field, input(ZEROS));
-            }
+        fields(sortedFields.computeIfAbsent(type, ResponsePrinter::byNumber).iterator(), in, message);
+    }
+
+    private void fields(Iterator<FieldDescriptor> remaining, CodedInputStream in, ByteString message)
+            throws IOException {
+        if (!remaining.hasNext()) {
+            close('}');
+            return;
         }
-        close('}');
+        FieldDescriptor field = remaining.next();
+        later(() -> fields(remaining, in, message));
+        if (field.isRepeated()) {
+            name(field.getJsonName());
+            open(field.isMapField() ? '{' : '[');
+            elements(field, in);
+        } else if (isAt(field, in)) {
+            singular(field, in);
+            in.readTag();
+        } else if (!field.hasPresence() && !isNull(field, message)) {
+            singular(field, input(ZEROS));
+        }
     }
 
     private static List<FieldDescriptor> byNumber(Descriptor type) {
@@ -104,35 +149,42 @@ public final class ResponsePrinter {
         }
     }
 
-    private void repeated(FieldDescriptor field, CodedInputStream in) throws IOException {
-        name(field.getJsonName());
-        open(field.isMapField() ? '{' : '[');
-        for (; isAt(field, in); in.readTag()) {
-            if (field.isMapField()) {
-                entry(field.getMessageType().getFields(), input(in.readBytes()));
-            } else if (field.isPacked()) {
-                CodedInputStream elements = input(in.readBytes());
-                while (!elements.isAtEnd()) {
-                    value(field, elements);
-                }
-            } else {
-                value(field, in);
-            }
+    private void elements(FieldDescriptor field, CodedInputStream in) throws IOException {
+        if (!isAt(field, in)) {
+            close(field.isMapField() ? '}' : ']');
+            return;
         }
-        close(field.isMapField() ? '}' : ']');
+        later(() -> elements(field, in));
+        if (field.isMapField()) {
+            entry(field.getMessageType().getFields(), input(in.readBytes()));
+        } else if (field.isPacked()) {
+            packed(field, input(in.readBytes()));
+        } else {
+            value(field, in);
+        }
+        in.readTag();
+    }
+
+    private void packed(FieldDescriptor field, CodedInputStream elements) throws IOException {
+        if (!elements.isAtEnd()) {
+            later(() -> packed(field, elements));
+            value(field, elements);
+        }
     }
 
     /** The key and the value of an entry are serialized even at their defaults. */
     private void entry(List<FieldDescriptor> parts, CodedInputStream in) throws IOException {
+        later(() -> {
+            colon();
+            in.readTag();
+            value(parts.getLast(), in);
+        });
         in.readTag();
         if (parts.getFirst().getType() == FieldDescriptor.Type.INT32) {
             quoted(in.readInt32());
         } else {
             value(parts.getFirst(), in);
         }
-        colon();
-        in.readTag();
-        value(parts.getLast(), in);
     }
 
     private void value(FieldDescriptor field, CodedInputStream in) throws IOException {
@@ -154,14 +206,18 @@ public final class ResponsePrinter {
         }
     }
 
-    private void real(Number value) throws IOException {
+    private void real(Number value) {
         literal(Double.isFinite(value.doubleValue()) ? value : "\"" + value + '"');
     }
 
-    private void string(ByteString utf8) throws IOException {
+    private void string(ByteString utf8) {
         literal('"');
-        for (ByteString.ByteIterator bytes = utf8.iterator(); bytes.hasNext(); flushIfFull()) {
-            char next = (char) Byte.toUnsignedInt(bytes.nextByte());
+        slices(utf8, this::escape, "\"");
+    }
+
+    private void escape(byte[] utf8) {
+        for (byte each : utf8) {
+            char next = (char) Byte.toUnsignedInt(each);
             if (next == '"' || next == '\\') {
                 pending.append('\\').append(next);
             } else if (next == '\n') {
@@ -172,29 +228,35 @@ public final class ResponsePrinter {
                 pending.append(next);
             }
         }
-        pending.append('"');
     }
 
     /** In valid JSON, a line break is white space. */
-    private void json(ByteString utf8) throws IOException {
+    private void json(ByteString utf8) {
         literal("");
-        for (ByteString.ByteIterator bytes = utf8.iterator(); bytes.hasNext(); flushIfFull()) {
-            char next = (char) Byte.toUnsignedInt(bytes.nextByte());
-            pending.append(next == '\n' || next == '\r' ? ' ' : next);
-        }
+        slices(
+                utf8,
+                slice -> pending.append(new String(slice, StandardCharsets.ISO_8859_1)
+                        .replace('\n', ' ')
+                        .replace('\r', ' ')),
+                "");
     }
 
-    private void base64(ByteString bytes) throws IOException {
+    private void base64(ByteString bytes) {
         literal('"');
-        for (int start = 0; start < bytes.size(); start += PIECE_BYTES) {
-            ByteString piece = bytes.substring(start, Math.min(bytes.size(), start + PIECE_BYTES));
-            pending.append(Base64.getEncoder().encodeToString(piece.toByteArray()));
-            flushIfFull();
-        }
-        pending.append('"');
+        slices(bytes, slice -> pending.append(Base64.getEncoder().encodeToString(slice)), "\"");
     }
 
-    private void name(String name) throws IOException {
+    private void slices(ByteString bytes, Consumer<byte[]> print, String end) {
+        if (bytes.size() <= STEP_BYTES) {
+            print.accept(bytes.toByteArray());
+            pending.append(end);
+        } else {
+            print.accept(bytes.substring(0, STEP_BYTES).toByteArray());
+            later(() -> slices(bytes.substring(STEP_BYTES), print, end));
+        }
+    }
+
+    private void name(String name) {
         quoted(name);
         colon();
     }
@@ -204,7 +266,7 @@ public final class ResponsePrinter {
         needsComma = false;
     }
 
-    private void open(char bracket) throws IOException {
+    private void open(char bracket) {
         literal(bracket);
         needsComma = false;
     }
@@ -214,26 +276,13 @@ public final class ResponsePrinter {
         needsComma = true;
     }
 
-    private void quoted(Object ascii) throws IOException {
+    private void quoted(Object ascii) {
         literal('"');
         pending.append(ascii).append('"');
     }
 
-    private void literal(Object ascii) throws IOException {
-        flushIfFull();
+    private void literal(Object ascii) {
         pending.append(needsComma ? "," : "").append(ascii);
         needsComma = true;
-    }
-
-    private void flushIfFull() throws IOException {
-        if (pending.length() >= PIECE_BYTES) {
-            flush();
-        }
-    }
-
-    /** Each pending character stands for one byte of UTF-8. */
-    private void flush() throws IOException {
-        out.write(pending.toString().getBytes(StandardCharsets.ISO_8859_1));
-        pending.setLength(0);
     }
 }

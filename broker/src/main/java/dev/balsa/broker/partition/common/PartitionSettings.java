@@ -9,7 +9,8 @@ package dev.balsa.broker.partition.common;
  * @param maxProposalBytes bytes per Raft proposal
  * @param maxOpenTransactions further transactions are throttled
  * @param producerExpiryMs inactivity after which a producer expires, in entry append time
- * @param maxFetchWaiters long polls and subscriptions waiting for a commit
+ * @param maxFetchWaiters long polls and subscriptions waiting for a commit; the budgets of their listeners
+ *     usually end first
  * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}
  */
 public record PartitionSettings(
@@ -29,7 +30,7 @@ public record PartitionSettings(
             /* maxProposalBytes= */ 1 << 20,
             /* maxOpenTransactions= */ 10_000,
             /* producerExpiryMs= */ 7L * 24 * 60 * 60 * 1000,
-            /* maxFetchWaiters= */ 1_000,
+            /* maxFetchWaiters= */ 50_000,
             /* saveEveryEntries= */ 2_000,
             /* saveEveryNanos= */ 5_000_000_000L);
 

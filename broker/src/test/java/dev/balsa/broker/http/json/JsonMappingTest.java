@@ -12,9 +12,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.proto.v1.Record;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -150,9 +148,15 @@ class JsonMappingTest {
     }
 
     private static String print(Message message, RecordFormats formats) throws IOException {
-        var out = new ByteArrayOutputStream();
-        ResponsePrinter.print(message.getDescriptorForType(), message.toByteString(), formats, out);
-        return out.toString(StandardCharsets.UTF_8);
+        var printer = new ResponsePrinter(message.getDescriptorForType(), message.toByteString(), formats);
+        ByteString line = ByteString.EMPTY;
+        while (printer.hasNext()) {
+            // The smallest pieces interrupt the printer at every step.
+            line = line.concat(printer.next(1));
+        }
+        assertEquals(
+                ResponsePrinter.size(message.getDescriptorForType(), message.toByteString(), formats), line.size());
+        return line.toStringUtf8().stripTrailing();
     }
 
     /** Reads the sources, so that a new message cannot be missed. */

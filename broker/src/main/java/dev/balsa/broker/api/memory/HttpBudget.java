@@ -1,0 +1,396 @@
+package dev.balsa.broker.api.memory;
+
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Divides the heap and the file descriptors of the HTTP listener. Thread-safe.
+ *
+ * <p>Memory is charged to connections, whose charge includes their requests. The connections with waiting calls leave
+ * room for short calls, and those with any call leave room for new connections. A connection without a call is idle,
+ * and is closed when its room is needed.
+ */
+public final class HttpBudget {
+    /** The listener may always have this many connections, whatever the open file limit. */
+    public static final int MIN_CONNECTIONS = 256;
+
+    /** An idle connection is kept at least this long, so that it can send its request. */
+    public static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
+
+    /** Serves probes and the console until the broker has started. */
+    private static final long STARTUP_BYTES = 8 << 20;
+
+    /** The usual charge of a call with its connection, for the limits that are shown before the first call. */
+    private static final long TYPICAL_CALL_BYTES = 16 << 10;
+
+    private static final long RETRY_MS = 500;
+
+    // The limit is divided in parts. Each number includes those before it.
+    private static final int WAITING_PARTS = 24;
+    private static final int SCARCE_PARTS = 26;
+    private static final int CALL_PARTS = 28;
+    private static final int CONNECTION_PARTS = 29;
+    private static final int REQUEST_PARTS = 30;
+    /** The rest is for buffers. */
+    private static final int ALL_PARTS = 32;
+
+    /** Buffers that are larger or kept longer leave a part of the room to the others. */
+    public enum Buffer {
+        OUTPUT(4),
+        COMPRESSION(3),
+        STREAM_COMPRESSION(2);
+
+        private final int quarters;
+
+        Buffer(int quarters) {
+            this.quarters = quarters;
+        }
+    }
+
+    private final MonotonicClock clock;
+    private final Rejections rejections = new Rejections();
+    private final Tier calls = new Tier(Limit.HTTP_CALLS, CALL_PARTS, MIN_CONNECTIONS / 4, "HTTP calls");
+    private final Tier waiting =
+            new Tier(Limit.HTTP_WAITING_CALLS, WAITING_PARTS, MIN_CONNECTIONS / 2, "waiting HTTP calls");
+    /** The longest idle first. */
+    private final SequencedSet<Connection> idle = new LinkedHashSet<>();
+
+    private HeapAccount heap = HeapAccount.fixed(STARTUP_BYTES);
+    private IntSupplier maxConnections = () -> MIN_CONNECTIONS;
+    private int openConnections;
+    private long connectionBytes;
+    private long bufferBytes;
+
+    public HttpBudget(MonotonicClock clock) {
+        this.clock = clock;
+    }
+
+    /** The time on the clock of the grace periods. */
+    public long nanos() {
+        return clock.nanos();
+    }
+
+    /** Moves the charges to the limits of a broker that has started. The listener outlives its brokers. */
+    public synchronized void useLimits(HeapAccount account, IntSupplier connections) {
+        heap.set(0);
+        heap = account;
+        maxConnections = connections;
+        record();
+    }
+
+    /**
+     * Admits a connection, and closes idle ones if that is needed. Empty if those are still in their grace period.
+     *
+     * @param acceptedNanos one that has itself waited for a grace period no longer respects that of others
+     * @param evict closes the connection; must not block
+     */
+    public Optional<Connection> tryConnect(long bytes, long acceptedNanos, Runnable evict) {
+        List<Connection> evicted = new ArrayList<>();
+        try {
+            synchronized (this) {
+                while (openConnections >= maxConnections.getAsInt() || !fits(bytes, CONNECTION_PARTS)) {
+                    if (idle.isEmpty()) {
+                        // The limits have fallen below what the calls hold. A probe must still be able to connect.
+                        break;
+                    }
+                    if (!evictOldest(null, hasElapsed(acceptedNanos), evicted)) {
+                        return Optional.empty();
+                    }
+                }
+                var connection = new Connection(evict);
+                openConnections++;
+                connection.becomeIdle();
+                connection.add(bytes);
+                return Optional.of(connection);
+            }
+        } finally {
+            evicted.forEach(connection -> connection.evict.run());
+        }
+    }
+
+    private boolean evictOldest(@Nullable Connection spared, boolean isUrgent, List<Connection> evicted) {
+        Optional<Connection> oldest = idle.stream()
+                .filter(connection -> !connection.equals(spared))
+                .findFirst()
+                .filter(connection -> isUrgent || hasElapsed(connection.idleSinceNanos));
+        oldest.ifPresent(connection -> {
+            connection.close();
+            evicted.add(connection);
+        });
+        return oldest.isPresent();
+    }
+
+    /** Reserves a buffer that a response can do without. Return it with {@link #releaseBuffer}. */
+    public synchronized boolean tryReserveBuffer(long bytes, Buffer kind) {
+        if (bufferBytes + bytes > parts(ALL_PARTS - REQUEST_PARTS) / 4 * kind.quarters) {
+            return false;
+        }
+        bufferBytes += bytes;
+        record();
+        return true;
+    }
+
+    public synchronized void releaseBuffer(long bytes) {
+        bufferBytes -= bytes;
+        record();
+    }
+
+    public synchronized List<LimitUsage> limits() {
+        return List.of(calls.usage(), waiting.usage());
+    }
+
+    private boolean hasElapsed(long graceStartNanos) {
+        return clock.nanos() - graceStartNanos >= GRACE_PERIOD.toNanos();
+    }
+
+    private boolean fits(long bytes, int parts) {
+        return connectionBytes + bytes <= parts(parts);
+    }
+
+    private long parts(int count) {
+        return limitBytes() / ALL_PARTS * count;
+    }
+
+    private long limitBytes() {
+        return Math.min(heap.maxBytes(), Math.max(heap.limitBytes(), heap.usedBytes()));
+    }
+
+    /** Also claims the room that waiting calls leave to others, so that other rows of the heap cannot take it. */
+    private void record() {
+        long claimedBytes = Math.min(limitBytes(), waiting.bytes / WAITING_PARTS * ALL_PARTS);
+        heap.set(Math.max(claimedBytes, connectionBytes + bufferBytes));
+    }
+
+    /** The connections that have calls of one kind. */
+    private final class Tier {
+        private final Limit limit;
+        private final int parts;
+        private final int connectionsLeftFree;
+        private final String title;
+        private int calls;
+        private int connections;
+        private long bytes;
+
+        Tier(Limit limit, int parts, int connectionsLeftFree, String title) {
+            this.limit = limit;
+            this.parts = parts;
+            this.connectionsLeftFree = connectionsLeftFree;
+            this.title = title;
+        }
+
+        /** @param own the calls that the connection has in this tier already */
+        boolean admits(Connection connection, int own) {
+            return own > 0 ? freeBytes() >= 0 : freeBytes() >= connection.bytes && freeConnections() > 0;
+        }
+
+        /** @param own the calls that the connection has in this tier without this one */
+        void add(Connection connection, int own, int count) {
+            calls += count;
+            if (own == 0) {
+                connections += count;
+                bytes += count * connection.bytes;
+            }
+        }
+
+        long freeBytes() {
+            return parts(parts) - bytes;
+        }
+
+        int freeConnections() {
+            return maxConnections.getAsInt() - connectionsLeftFree - connections;
+        }
+
+        FailureException reject() {
+            rejections.count(limit);
+            return limit.failure(ErrorReason.THROTTLED, "this broker serves " + calls + " " + title + " already")
+                    .withRetryAfterMs(RETRY_MS)
+                    .toException();
+        }
+
+        /** The maximum assumes that further calls are like the open ones. */
+        LimitUsage usage() {
+            long callBytes = calls == 0 ? TYPICAL_CALL_BYTES : Math.max(1, bytes / calls);
+            long callsPerConnection = calls == 0 ? 1 : calls / connections;
+            long room = Math.min(freeBytes() / callBytes, freeConnections() * callsPerConnection);
+            return rejections.usage(limit, calls, calls + Math.max(0, room));
+        }
+    }
+
+    /** The charge of one connection. */
+    public final class Connection implements AutoCloseable {
+        private final Runnable evict;
+        private long bytes;
+        private int openCalls;
+        private int waitingCalls;
+        private long idleSinceNanos;
+        private boolean isClosed;
+
+        private Connection(Runnable evict) {
+            this.evict = evict;
+        }
+
+        /** Charges a request, and closes other idle connections if that is needed. Returns false without room. */
+        public boolean tryGrow(long more) {
+            List<Connection> evicted = new ArrayList<>();
+            try {
+                synchronized (HttpBudget.this) {
+                    if (isClosed) {
+                        return false;
+                    }
+                    // Only idle connections can be closed, so the others must not take the room of new ones.
+                    boolean hasRoom = openCalls == 0 || calls.freeBytes() >= more;
+                    while (hasRoom && !fits(more, REQUEST_PARTS)) {
+                        hasRoom = evictOldest(this, false, evicted);
+                    }
+                    if (hasRoom) {
+                        add(more);
+                    } else {
+                        rejections.count(Limit.HTTP_CALLS);
+                    }
+                    return hasRoom;
+                }
+            } finally {
+                evicted.forEach(connection -> connection.evict.run());
+            }
+        }
+
+        public void shrink(long less) {
+            synchronized (HttpBudget.this) {
+                if (!isClosed) {
+                    add(-less);
+                }
+            }
+        }
+
+        private void add(long more) {
+            bytes += more;
+            connectionBytes += more;
+            calls.bytes += openCalls > 0 ? more : 0;
+            waiting.bytes += waitingCalls > 0 ? more : 0;
+            record();
+        }
+
+        /** Restarts the grace period, for a request that is not a call. */
+        public void touch() {
+            synchronized (HttpBudget.this) {
+                becomeIdle();
+            }
+        }
+
+        private void becomeIdle() {
+            if (openCalls == 0 && !isClosed) {
+                idleSinceNanos = clock.nanos();
+                idle.addLast(this);
+            }
+        }
+
+        /**
+         * Whether the client should be told to close the connection after its response. Connections that are never idle
+         * for the grace period would otherwise delay new ones.
+         */
+        public boolean isCrowded() {
+            synchronized (HttpBudget.this) {
+                return openConnections > maxConnections.getAsInt() - calls.connectionsLeftFree || !fits(0, CALL_PARTS);
+            }
+        }
+
+        /** @throws FailureException {@code THROTTLED} at the limit */
+        public Call openCall() throws FailureException {
+            synchronized (HttpBudget.this) {
+                if (isClosed || !calls.admits(this, openCalls)) {
+                    throw calls.reject();
+                }
+                calls.add(this, openCalls++, 1);
+                idle.remove(this);
+                return new Call(this);
+            }
+        }
+
+        /** Releases the memory of the connection and its requests. Idempotent. */
+        @Override
+        public void close() {
+            synchronized (HttpBudget.this) {
+                if (!isClosed) {
+                    add(-bytes);
+                    isClosed = true;
+                    openConnections--;
+                    idle.remove(this);
+                }
+            }
+        }
+    }
+
+    /** The admission of one call, which keeps its connection from being closed. */
+    public final class Call implements AutoCloseable {
+        private final Connection connection;
+        private boolean isWaiting;
+
+        private Call(Connection connection) {
+            this.connection = connection;
+        }
+
+        /**
+         * Admits the call as a long poll or stream.
+         *
+         * @throws FailureException {@code THROTTLED} at the limit
+         */
+        public void allowWaiting() throws FailureException {
+            synchronized (HttpBudget.this) {
+                if (!tryWait()) {
+                    throw waiting.reject();
+                }
+            }
+        }
+
+        /**
+         * Counts a call that has turned out to be slow as waiting. Without room for that, it goes on as a short call
+         * while those have enough.
+         *
+         * @throws FailureException {@code THROTTLED} if the call must end
+         */
+        public void allowSlow() throws FailureException {
+            synchronized (HttpBudget.this) {
+                boolean isScarce = calls.bytes > parts(SCARCE_PARTS)
+                        || calls.freeConnections() < (waiting.connectionsLeftFree - calls.connectionsLeftFree) / 2;
+                if (!tryWait() && isScarce) {
+                    throw waiting.reject();
+                }
+            }
+        }
+
+        private boolean tryWait() {
+            if (!isWaiting && waiting.admits(connection, connection.waitingCalls)) {
+                isWaiting = true;
+                waiting.add(connection, connection.waitingCalls++, 1);
+                record();
+            }
+            return isWaiting;
+        }
+
+        /** Call it once. */
+        @Override
+        public void close() {
+            synchronized (HttpBudget.this) {
+                if (isWaiting) {
+                    waiting.add(connection, --connection.waitingCalls, -1);
+                }
+                calls.add(connection, --connection.openCalls, -1);
+                connection.becomeIdle();
+                record();
+            }
+        }
+    }
+}

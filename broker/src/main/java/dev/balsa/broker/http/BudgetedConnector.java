@@ -1,0 +1,136 @@
+package dev.balsa.broker.http;
+
+import dev.balsa.broker.api.memory.HttpBudget;
+import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.WrongPortLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectableChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ManagedSelector;
+import org.eclipse.jetty.io.SelectorManager;
+import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.IO;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connector with one acceptor and one selector. It charges each connection to the budget, and shows its first bytes
+ * to the log of wrong ports.
+ */
+final class BudgetedConnector extends ServerConnector {
+    /** Includes one call over HTTP/1.1. With a waiting one, 10 KiB were measured. */
+    private static final long CONNECTION_BYTES = 12 << 10;
+
+    private static final long TLS_BYTES = 8 << 10;
+    private static final Duration ADMISSION_RETRY = Duration.ofMillis(5);
+
+    private final HttpBudget budget;
+    private final WrongPortLog wrongPorts;
+    private final boolean expectsTls;
+    private final Map<SelectableChannel, Admission> admissions = new ConcurrentHashMap<>();
+
+    /** @param tls null for plaintext */
+    BudgetedConnector(Server server, HttpBudget budget, @Nullable BrokerTls tls, WrongPortLog wrongPorts) {
+        super(server, 1, 1, HttpProtocols.factories(tls));
+        this.budget = budget;
+        this.wrongPorts = wrongPorts;
+        this.expectsTls = tls != null;
+        addBean(new Admissions());
+    }
+
+    static HttpBudget.Connection chargeOf(Request request) {
+        return chargeOf(request.getConnectionMetaData().getConnection().getEndPoint());
+    }
+
+    static HttpBudget.Connection chargeOf(EndPoint endPoint) {
+        return endPoint instanceof EndPoint.Wrapper tls ? chargeOf(tls.unwrap()) : ((Socket) endPoint).charge;
+    }
+
+    @Override
+    protected SocketChannelEndPoint newEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
+        Admission admission = Objects.requireNonNull(admissions.get(channel), "the connection was not admitted");
+        var socket = new Socket(channel, selector, key, admission.charge());
+        socket.setIdleTimeout(getIdleTimeout());
+        admission.eviction().target = socket;
+        return socket;
+    }
+
+    private record Admission(HttpBudget.Connection charge, Eviction eviction) {}
+
+    /** Jetty learns of a close only through the end point, which it creates after the admission. */
+    private static final class Eviction implements Runnable {
+        volatile AutoCloseable target;
+
+        Eviction(SelectableChannel channel) {
+            target = channel;
+        }
+
+        @Override
+        public void run() {
+            IO.close(target);
+        }
+    }
+
+    private final class Admissions implements SelectorManager.AcceptListener {
+        /** Blocks the acceptor until there is room, so that further clients wait in the kernel's accept queue. */
+        @Override
+        public void onAccepting(SelectableChannel channel) {
+            var eviction = new Eviction(channel);
+            long bytes = CONNECTION_BYTES + (expectsTls ? TLS_BYTES : 0);
+            long acceptedNanos = budget.nanos();
+            try {
+                Optional<HttpBudget.Connection> charge = budget.tryConnect(bytes, acceptedNanos, eviction);
+                for (; charge.isEmpty(); charge = budget.tryConnect(bytes, acceptedNanos, eviction)) {
+                    Thread.sleep(ADMISSION_RETRY);
+                }
+                admissions.put(channel, new Admission(charge.get(), eviction));
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                eviction.run();
+            }
+        }
+
+        @Override
+        public void onAcceptFailed(SelectableChannel channel, Throwable cause) {
+            onClosed(channel);
+        }
+
+        @Override
+        public void onClosed(SelectableChannel channel) {
+            Admission admission = admissions.remove(channel);
+            if (admission != null) {
+                admission.charge().close();
+            }
+        }
+    }
+
+    private final class Socket extends SocketChannelEndPoint {
+        final HttpBudget.Connection charge;
+        private volatile boolean isInspected;
+
+        Socket(SocketChannel channel, ManagedSelector selector, SelectionKey key, HttpBudget.Connection charge) {
+            super(channel, selector, key, BudgetedConnector.this.getScheduler());
+            this.charge = charge;
+        }
+
+        @Override
+        public int fill(ByteBuffer buffer) throws IOException {
+            int bytes = super.fill(buffer);
+            if (bytes > 0 && !isInspected) {
+                isInspected = true;
+                wrongPorts.inspect(WrongPortLog.Listener.HTTP, expectsTls, buffer, getRemoteSocketAddress());
+            }
+            return bytes;
+        }
+    }
+}
