@@ -7,7 +7,6 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.AbstractEndPoint;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpStream;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
@@ -136,7 +135,7 @@ final class Exchange {
             watch.stop();
         }
         if (failure != null) {
-            completion.failed(new Handler.AbortException(failure));
+            completion.failed(new Request.Handler.AbortException(failure));
             return;
         }
         if (isHttp1 && stream != null) {
