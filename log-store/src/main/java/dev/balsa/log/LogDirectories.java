@@ -145,6 +145,16 @@ public final class LogDirectories implements LogStore {
         return List.copyOf(stores);
     }
 
+    /** The entries that are queued, or not in a segment yet. */
+    public long heapBytes() {
+        return stores.stream().mapToLong(JournaledLogStore::heapBytes).sum();
+    }
+
+    /** Applies backpressure so that {@link #heapBytes} stays near this. The settings still bound it. */
+    public void limitHeap(long bytes) {
+        stores.forEach(store -> store.limitHeap(bytes / stores.size()));
+    }
+
     /** The scheduler for all background work of this broker. */
     public BackgroundScheduler scheduler() {
         return scheduler;

@@ -280,7 +280,7 @@ public final class BrokerKeys {
             "state.cache.bytes",
             ConfigType.largeBytes(),
             "0",
-            "Heap for recently used producers, idle transactional ids and empty groups, in the ratio 4:1:2. The others are read from disk. 0 means a ninth of the heap.");
+            "Heap for recently used producers, idle transactional ids and empty groups, in the ratio 4:1:2. The others are read from disk. 0 means a ninth of the heap. The cache shrinks when the heap budget runs short.");
     public static final ConfigKey<Integer> MAX_CONNECTIONS = key(
             "max.connections",
             ConfigType.number(1, 1_000_000),

@@ -4,6 +4,7 @@ import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
 
 /**
  * Tracks broker heartbeats on the active controller. This state is not replicated, so a broker failure costs no log
@@ -12,7 +13,7 @@ import java.util.concurrent.ConcurrentMap;
 public final class BrokerLiveness implements LiveBrokers {
     private final ConcurrentMap<Integer, Long> lastHeartbeatNanos = new ConcurrentHashMap<>();
     private final ConcurrentMap<Integer, BrokerCapacity> capacities = new ConcurrentHashMap<>();
-    private final BrokerCapacity ownCapacity;
+    private final Supplier<BrokerCapacity> ownCapacity;
     private final MonotonicClock clock;
     private final long timeoutNanos;
     private volatile long leadingSinceNanos;
@@ -21,7 +22,7 @@ public final class BrokerLiveness implements LiveBrokers {
      * @param timeoutNanos a broker without a heartbeat for this long is considered down
      * @param ownCapacity assumed for brokers that have not reported theirs to this node
      */
-    public BrokerLiveness(MonotonicClock clock, long timeoutNanos, BrokerCapacity ownCapacity) {
+    public BrokerLiveness(MonotonicClock clock, long timeoutNanos, Supplier<BrokerCapacity> ownCapacity) {
         this.ownCapacity = ownCapacity;
         this.clock = clock;
         this.timeoutNanos = timeoutNanos;
@@ -46,7 +47,7 @@ public final class BrokerLiveness implements LiveBrokers {
 
     @Override
     public BrokerCapacity capacity(int brokerId) {
-        return capacities.getOrDefault(brokerId, ownCapacity);
+        return capacities.getOrDefault(brokerId, ownCapacity.get());
     }
 
     @Override

@@ -1,10 +1,13 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BrokerCapacity;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataSize;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
@@ -47,6 +50,28 @@ final class CapacityCheck {
         }
     }
 
+    /** Rejects a change that enlarges metadata which fills the heap budget of a node already. */
+    static CommandDecision requireMetadataRoom(MetadataImage image, CommandDecision decision, LiveBrokers live)
+            throws FailureException {
+        long sizeBytes = decision.records().isEmpty() ? 0 : MetadataSize.of(image);
+        for (int id : image.brokers().keySet()) {
+            long maxBytes = (long) live.capacity(id).maxPartitions() * MetadataSize.PARTITION_BYTES;
+            if (sizeBytes >= maxBytes
+                    && MetadataSize.of(new ImageBuilder(image)
+                                    .applyAll(decision.records())
+                                    .image())
+                            > sizeBytes) {
+                throw Limit.METADATA_MEMORY
+                        .failure(
+                                ErrorReason.INVALID_REQUEST,
+                                "the cluster's metadata takes all " + maxBytes + " bytes that node " + id
+                                        + " has for it")
+                        .toException();
+            }
+        }
+        return decision;
+    }
+
     /** Checks a reassignment that gives the broker another replica. */
     static void requireOneMore(MetadataImage image, int brokerId, LiveBrokers live) throws FailureException {
         BrokerCapacity capacity = live.capacity(brokerId);
@@ -83,7 +108,8 @@ final class CapacityCheck {
                             "broker " + brokerId + " would host " + replicas
                                     + " replicas, but its heap and journal hold "
                                     + capacity.maxReplicas()
-                                    + ", at " + 2 * BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024 + " KiB of -Xmx each")
+                                    + ", at " + HeapUse.REPLICAS.heapFor(BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024)
+                                    + " KiB of -Xmx each")
                     .toException();
         }
     }

@@ -94,6 +94,19 @@ final class CommandEvaluator {
 
     private CommandDecision decide(MetadataImage image, ControllerCommand command) throws FailureException {
         RestoreControl.checkAllowed(image, command);
+        CommandDecision decision = dispatch(image, command);
+        return switch (command) {
+            case CreateTopic _,
+                    AddPartitions _,
+                    AlterTopic _,
+                    ControllerCommand.AlterConfigs _,
+                    ControllerCommand.CreateQueue _,
+                    ControllerCommand.ChangeSecurity _ -> CapacityCheck.requireMetadataRoom(image, decision, live);
+            default -> decision;
+        };
+    }
+
+    private CommandDecision dispatch(MetadataImage image, ControllerCommand command) throws FailureException {
         return switch (command) {
             case Conditional conditional -> {
                 conditional.condition().check(image);

@@ -3,6 +3,7 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
@@ -145,12 +146,13 @@ public final class MetadataGroup implements Controller {
     }
 
     /** Measures the limits that the controller enforces. A rejection counts on the node that was active controller. */
-    public List<LimitUsage> limits(long hostedReplicas, BrokerCapacity capacity) {
+    public List<LimitUsage> limits(long hostedReplicas, BrokerCapacity capacity, HeapAccount heap) {
         MetadataImage image = runtime.state();
         List<LimitUsage> limits = new ArrayList<>(SecurityControl.limits(image.security(), rejections));
         limits.add(
                 rejections.usage(Limit.GROUP_OPTIONS, image.configuredGroups().size(), ConfigControl.MAX_GROUPS));
         limits.addAll(QueueControl.limits(image, rejections));
+        limits.add(rejections.usage(Limit.METADATA_MEMORY, heap.usedBytes(), heap.limitBytes()));
         limits.add(rejections.usage(Limit.REPLICAS, hostedReplicas, capacity.maxReplicas()));
         limits.add(rejections.usage(
                 Limit.PARTITIONS,

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.replication.statemachine.CachedState;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.CampaignReason;
@@ -39,10 +40,12 @@ public abstract class Coordinator {
 
     protected final RaftGroup group;
     private final int partition;
+    private final CachedState<?, ?> store;
     private final LeaderListener leadership;
     private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
-    protected Coordinator(int partition, RaftGroup group, LeaderListener leadership) {
+    protected Coordinator(int partition, RaftGroup group, LeaderListener leadership, CachedState<?, ?> store) {
+        this.store = store;
         this.partition = partition;
         this.group = group;
         this.leadership = leadership;
@@ -63,6 +66,17 @@ public abstract class Coordinator {
     public final int partition() {
         return partition;
     }
+
+    /** Sets the heap for idle values. */
+    public final void limitCache(long bytes) {
+        store.limitCache(bytes);
+    }
+
+    /** The heap of the values that can be evicted once they are saved. */
+    public abstract long idleBytes();
+
+    /** The heap of the other state. Call it from one thread, which must not be an event loop. */
+    public abstract long activeBytes();
 
     public final RaftGroupId id() {
         return group.id();

@@ -13,7 +13,11 @@ public final class HeapBudget {
     /** What an empty broker needs. */
     private static final long BASE_BYTES = 24L << 20;
 
+    /** A batch has copies in its request, in the log and in responses, and several batches are in flight. */
+    public static final int HEAP_PER_BATCH = 16;
+
     private final long totalBytes;
+    private final long maxBatchBytes;
     private final Map<HeapUse, HeapAccount> accounts = new EnumMap<>(HeapUse.class);
     private final AtomicLong unclaimedBytes = new AtomicLong();
 
@@ -25,6 +29,7 @@ public final class HeapBudget {
     public HeapBudget(long heapBytes, Map<HeapUse, Long> configuredMaxBytes) {
         // The last sixth is for the garbage collector, and for what a thread holds during one task.
         totalBytes = Math.max(heapBytes - BASE_BYTES, heapBytes / 2) / 6 * 5;
+        maxBatchBytes = heapBytes / HEAP_PER_BATCH;
         unclaimedBytes.set(totalBytes);
         for (HeapUse use : HeapUse.values()) {
             long maxBytes = configuredMaxBytes.getOrDefault(
@@ -41,6 +46,15 @@ public final class HeapBudget {
     /** Returns the row's account, which all its users share. */
     public HeapAccount account(HeapUse use) {
         return Objects.requireNonNull(accounts.get(use));
+    }
+
+    /** The largest batch that the rows have room for. */
+    public long maxBatchBytes() {
+        return maxBatchBytes;
+    }
+
+    public LimitUsage usage() {
+        return new LimitUsage(Limit.HEAP, claimedBytes(), totalBytes, /* rejections= */ 0);
     }
 
     public long totalBytes() {

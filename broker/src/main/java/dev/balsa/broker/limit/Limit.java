@@ -12,7 +12,7 @@ public enum Limit {
     CONNECTIONS(
             Unit.COUNT,
             Effect.REJECTION,
-            "close unused clients, or raise max.connections and the open file limit of the process"),
+            "close unused clients, or raise max.connections, the open file limit of the process and the heap"),
     HTTP_CALLS(Unit.COUNT, Effect.REJECTION, "send fewer calls at once, or raise the heap and the open file limit"),
     HTTP_WAITING_CALLS(
             Unit.COUNT,
@@ -20,6 +20,8 @@ public enum Limit {
             "spread HTTP consumers over the brokers, or raise the heap and the open file limit"),
     REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
     PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics or, for up to 100,000, raise the heap of every node"),
+    METADATA_MEMORY(
+            Unit.BYTES, Effect.NOTICE, "delete topics, queues, ACLs or options, or raise the heap of every node"),
     ACLS(Unit.COUNT, Effect.NOTICE, "delete unused ACLs, or replace literal ones by prefixed ones"),
     USERS(Unit.COUNT, Effect.NOTICE, "delete unused users, or authenticate with certificates or tokens"),
     QUOTAS(Unit.COUNT, Effect.NOTICE, "delete unused quotas, or use the default quota"),
@@ -53,6 +55,8 @@ public enum Limit {
     FETCH_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap and the direct memory"),
     FETCH_SESSIONS(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     SHARE_SESSIONS(Unit.BYTES, Effect.REJECTION, "close unused share consumers, or raise the heap"),
+    LISTING_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "ask for less at a time, or raise the heap"),
+    HEAP(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     REQUEST_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap");
 
     /** The key of the limit's id in {@link Failure#metadata}. */

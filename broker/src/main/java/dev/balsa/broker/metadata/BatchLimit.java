@@ -1,6 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.RecordBatch;
 
@@ -14,9 +15,6 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
     public static final int MIN_BROKER_BYTES = 8 << 20;
 
     public static final BatchLimit HIGHEST = new BatchLimit(RecordBatch.MAX_BYTES, Cause.FORMAT, -1);
-
-    /** A batch has copies in its request, in the log and in responses, and several batches are in flight. */
-    private static final int BATCHES_PER_HEAP = 16;
 
     private static final int BATCHES_PER_DIRECT_MEMORY = 4;
 
@@ -41,9 +39,9 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
     }
 
     /** Returns the largest batch for a broker with this memory. */
-    public static int bytesFor(long heapBytes, long directBytes) {
+    public static int bytesFor(HeapBudget heap, long directBytes) {
         return Math.clamp(
-                Math.min(heapBytes / BATCHES_PER_HEAP, directBytes / BATCHES_PER_DIRECT_MEMORY),
+                Math.min(heap.maxBatchBytes(), directBytes / BATCHES_PER_DIRECT_MEMORY),
                 MIN_BROKER_BYTES,
                 RecordBatch.MAX_BYTES);
     }
@@ -75,7 +73,7 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
                     case MEMORY ->
                         "the " + maxBytes + " bytes that the heap and direct memory of "
                                 + (brokerId < 0 ? "this broker" : "broker " + brokerId)
-                                + " allow; restart it with at least -Xmx" + BATCHES_PER_HEAP * sizeMib
+                                + " allow; restart it with at least -Xmx" + HeapBudget.HEAP_PER_BATCH * sizeMib
                                 + "m -XX:MaxDirectMemorySize="
                                 + BATCHES_PER_DIRECT_MEMORY * (RecordBatch.MAX_BYTES >> 20) + "m in BALSA_JAVA_OPTS";
                     case FEATURE_LEVEL ->

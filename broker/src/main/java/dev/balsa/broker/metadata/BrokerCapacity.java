@@ -1,8 +1,11 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.HeapUse;
+
 /**
  * The numbers of replicas and partitions that a node has room for. It reports them with its heartbeats, since they
- * change with its JVM options and not with its registration.
+ * change with its JVM options and with the other uses of its heap.
  *
  * @param maxReplicas the replicas that it can host
  * @param maxPartitions the partitions of the whole cluster whose metadata it can hold
@@ -13,18 +16,18 @@ public record BrokerCapacity(int maxReplicas, int maxPartitions) {
     /** The heap budget of an idle replica. {@code bench/run survival} reports the actual size. */
     public static final int HEAP_BYTES_PER_REPLICA = 10 << 10;
 
-    /** Heap per partition in the metadata image, its copies during a change and the leadership table. */
-    private static final int HEAP_BYTES_PER_PARTITION = 1 << 10;
-
     /**
-     * Replicas may take half of the heap and metadata an eighth. The rest is needed for records in flight.
+     * Returns what the heap budget has room for at present.
      *
      * @param journalReplicas the replicas whose state the journals can hold
      */
-    public static BrokerCapacity of(long heapBytes, long journalReplicas) {
-        long replicas = Math.min(heapBytes / 2 / HEAP_BYTES_PER_REPLICA, journalReplicas);
+    public static BrokerCapacity of(HeapBudget heap, long journalReplicas) {
+        long replicas = Math.min(heap.account(HeapUse.REPLICAS).limitBytes() / HEAP_BYTES_PER_REPLICA, journalReplicas);
         return new BrokerCapacity(
                 Math.clamp(replicas, 1, Integer.MAX_VALUE),
-                Math.clamp(heapBytes / 8 / HEAP_BYTES_PER_PARTITION, 1, Integer.MAX_VALUE));
+                Math.clamp(
+                        heap.account(HeapUse.METADATA).limitBytes() / MetadataSize.PARTITION_BYTES,
+                        1,
+                        Integer.MAX_VALUE));
     }
 }

@@ -46,7 +46,7 @@ public final class ControllerClient implements ControllerLink, QueueController {
     private final ControllerHandler local;
     private final KnownLeaders leaders;
     private final BrokerChannels peers;
-    private final BrokerCapacity capacity;
+    private final Supplier<BrokerCapacity> capacity;
     private final Supplier<List<Integer>> controllers;
 
     /**
@@ -59,7 +59,7 @@ public final class ControllerClient implements ControllerLink, QueueController {
             KnownLeaders leaders,
             BrokerChannels peers,
             Supplier<List<Integer>> controllers,
-            BrokerCapacity capacity) {
+            Supplier<BrokerCapacity> capacity) {
         this.capacity = capacity;
         this.identity = identity;
         this.local = local;
@@ -96,8 +96,8 @@ public final class ControllerClient implements ControllerLink, QueueController {
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
                 .setMaxFeatureLevel(registration.features().max())
-                .setMaxReplicas(capacity.maxReplicas())
-                .setMaxPartitions(capacity.maxPartitions())
+                .setMaxReplicas(capacity.get().maxReplicas())
+                .setMaxPartitions(capacity.get().maxPartitions())
                 .build();
         return call(() -> local.heartbeat(request), ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
                 .thenApply(response -> response.getAliveList());

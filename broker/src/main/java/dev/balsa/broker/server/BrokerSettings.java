@@ -13,6 +13,7 @@ import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
@@ -391,9 +392,8 @@ public final class BrokerSettings {
         return new HeapBudget(heapBytes, cacheBytes > 0 ? Map.of(HeapUse.STATE_CACHE, cacheBytes) : Map.of());
     }
 
-    BrokerCapacity capacity(long heapBytes) {
-        return BrokerCapacity.of(
-                heapBytes, store().maxGroups() * dataDirectories().size());
+    BrokerCapacity capacity(HeapBudget heap) {
+        return BrokerCapacity.of(heap, store().maxGroups() * dataDirectories().size());
     }
 
     PartitionSettings partition() {
@@ -406,14 +406,11 @@ public final class BrokerSettings {
         return (configured > 0 ? configured : Math.max(MIN_STATE_BYTES, diskBytes / 10)) / 3;
     }
 
-    PartitionBudgets partitionBudgets(long heapBytes, long diskBytes) {
+    PartitionBudgets partitionBudgets(HeapBudget heap, long diskBytes) {
         return PartitionBudgets.of(
-                heapBytes, cacheShare(heapBytes, 4), Math.max(1, stateShare(diskBytes) / BYTES_PER_PRODUCER));
-    }
-
-    private long cacheShare(long heapBytes, int sevenths) {
-        long configured = config.get(BrokerKeys.STATE_CACHE_BYTES);
-        return (configured > 0 ? configured : heapBytes / 9) / 7 * sevenths;
+                heap,
+                HeapMeter.Cached.PRODUCERS.limitBytes(heap),
+                Math.max(1, stateShare(diskBytes) / BYTES_PER_PRODUCER));
     }
 
     TopicDefaultsCache topicDefaults(int brokerId) {
@@ -442,9 +439,10 @@ public final class BrokerSettings {
     }
 
     /** The cleaner stops before the free space would make a data directory read-only. */
-    CleanerSettings cleaner(long heapBytes) {
+    CleanerSettings cleaner(HeapBudget heap) {
         return new CleanerSettings(
-                (int) Math.min(config.get(BrokerKeys.CLEANER_BUFFER_BYTES), heapBytes / 4),
+                heap.account(HeapUse.CLEANER),
+                config.get(BrokerKeys.CLEANER_BUFFER_BYTES),
                 config.get(BrokerKeys.CLEANER_BYTES_PER_SECOND),
                 store().reserveBytes() * 3 / 4);
     }
@@ -458,8 +456,8 @@ public final class BrokerSettings {
                 Long.MAX_VALUE);
     }
 
-    /** Groups may take a quarter of the heap, since a broker may host every partition of the group topic. */
-    GroupSettings groups(long heapBytes, long diskBytes) {
+    /** A broker may host every partition of the group topic, so each has an equal part of the limits. */
+    GroupSettings groups(HeapBudget heap, long diskBytes) {
         GroupSettings defaults = GroupSettings.DEFAULT;
         int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
         int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
@@ -471,19 +469,20 @@ public final class BrokerSettings {
                 defaults.defaultRebalanceTimeoutMs(),
                 offsetRetention.toMillis(),
                 config.get(BrokerKeys.GROUP_MAX_SIZE),
-                heapBytes / 4 / groupTopicPartitions(),
+                heap.account(HeapUse.GROUPS).maxBytes() / groupTopicPartitions(),
                 Math.max(1, stateShare(diskBytes) / groupTopicPartitions()),
-                cacheShare(heapBytes, 2) / groupTopicPartitions());
+                HeapMeter.Cached.GROUPS.limitBytes(heap) / groupTopicPartitions(),
+                heap.account(HeapUse.GROUPS)::isExhausted);
     }
 
-    /** Unfinished transactions may take an eighth of the heap. */
-    TransactionSettings transactions(long heapBytes, long diskBytes) {
+    TransactionSettings transactions(HeapBudget heap, long diskBytes) {
         return new TransactionSettings(
                 config.get(BrokerKeys.TRANSACTION_MAX_TIMEOUT_MS),
                 config.get(BrokerKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
-                heapBytes / 8 / transactionTopicPartitions(),
+                heap.account(HeapUse.TRANSACTIONS).maxBytes() / transactionTopicPartitions(),
                 Math.max(1, stateShare(diskBytes) / BYTES_PER_TRANSACTIONAL_ID / transactionTopicPartitions()),
-                cacheShare(heapBytes, 1) / transactionTopicPartitions());
+                HeapMeter.Cached.TRANSACTIONS.limitBytes(heap) / transactionTopicPartitions(),
+                heap.account(HeapUse.TRANSACTIONS)::isExhausted);
     }
 
     int transactionTopicPartitions() {
@@ -543,9 +542,10 @@ public final class BrokerSettings {
         return controllerIndex == 0 ? settings.withFirstElectionTicks(EARLY_ELECTION_TICKS) : settings;
     }
 
-    HostSettings host(int cores) {
+    HostSettings host(int cores, HeapAccount cache) {
         int loops = config.get(BrokerKeys.RAFT_LOOPS);
-        return loops == 0 ? HostSettings.forCores(cores) : HostSettings.DEFAULT.withLoops(loops);
+        HostSettings host = loops == 0 ? HostSettings.forCores(cores) : HostSettings.DEFAULT.withLoops(loops);
+        return host.withCacheBytes(Math.min(host.cacheBytes(), cache.maxBytes() / host.loops()));
     }
 
     LogStoreSettings store() {

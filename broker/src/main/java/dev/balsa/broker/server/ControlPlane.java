@@ -135,13 +135,13 @@ final class ControlPlane {
                 context.fatal());
 
         BrokerPlatform platform = context.dependencies().platform();
-        memory = ClientMemory.forMemory(platform.heapBytes(), platform.directMemoryBytes());
+        memory = ClientMemory.forMemory(context.heap(), platform.directMemoryBytes());
         fetchSessions = new FetchSessions(
-                platform.heapBytes(),
+                context.heap().account(HeapUse.FETCH_SESSIONS),
                 () -> context.dependencies().ids().get().hashCode(),
                 context.clock(),
                 context.threads()::scheduleUnlessStopped);
-        shareSessions = new ShareSessions(platform.heapBytes());
+        shareSessions = new ShareSessions(context.heap().account(HeapUse.SHARE_SESSIONS));
         connections = connectionBudget(context, metadata);
         long maxOpenFiles = context.dependencies().files().maxOpenFiles();
         node.httpBudget()
@@ -185,7 +185,7 @@ final class ControlPlane {
                 leaders,
                 peerChannels,
                 () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
-                context.settings().capacity(context.dependencies().platform().heapBytes()));
+                machines::capacity);
         session = new BrokerSession(
                 identity.brokerId(),
                 registration,
@@ -279,8 +279,10 @@ final class ControlPlane {
             throws IOException {
         long maxOpenFiles = context.dependencies().files().maxOpenFiles();
         BrokerSettings settings = context.settings();
-        var budget = new ConnectionBudget(() ->
-                settings.maxConnections(maxOpenFiles, metadata.image().brokers().size()));
+        var budget = new ConnectionBudget(
+                () -> settings.maxConnections(
+                        maxOpenFiles, metadata.image().brokers().size()),
+                context.heap().account(HeapUse.CONNECTIONS));
         if (budget.max() < settings.config().get(BrokerKeys.MAX_CONNECTIONS)) {
             LOG.warn(
                     "Accepting only {} client connections, because this process may open only {} files; raise that limit (ulimit -n, LimitNOFILE) or lower max.connections",

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
@@ -42,7 +43,7 @@ final class Replication {
     Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
         this.context = context;
         BrokerPlatform platform = context.dependencies().platform();
-        maxBatchBytes = BatchLimit.bytesFor(platform.heapBytes(), platform.directMemoryBytes());
+        maxBatchBytes = BatchLimit.bytesFor(context.heap(), platform.directMemoryBytes());
         leaderships = new LeadershipTable(context.brokerId(), MAX_KNOWN_GROUPS);
         elections = new ElectionHistory(leaderships, context.wallClock(), MAX_ELECTIONS);
         leaderships.addListener(elections::onChange);
@@ -124,7 +125,9 @@ final class Replication {
                 context.threads().coldReads(),
                 context.fatal()::accept,
                 new MoveThrottle(metadata, context.brokerId(), context.clock()));
-        HostSettings settings = context.settings().host(Runtime.getRuntime().availableProcessors());
+        HostSettings settings = context.settings()
+                .host(Runtime.getRuntime().availableProcessors(), context.heap().account(HeapUse.ENTRY_CACHE));
+        context.heap().account(HeapUse.ENTRY_CACHE).set(settings.cacheBytes() * settings.loops());
         return context.dependencies().platform().host(settings, dependencies, context.network());
     }
 }

@@ -26,6 +26,8 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
@@ -55,7 +57,6 @@ import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.RaftGroupId;
@@ -96,7 +97,7 @@ final class StateMachines {
     private final PartitionBudgets budgets;
     private final UploadQueue uploads;
     private final QueueMemory queueMemory;
-    private final BrokerCapacity capacity;
+    private final HeapMeter meter;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
     private volatile MarkerSender markers = deliveries -> Collections.nCopies(
@@ -126,13 +127,13 @@ final class StateMachines {
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         cleaner = startCleaner();
-        long heapBytes = context.dependencies().platform().heapBytes();
+        HeapBudget heap = context.heap();
+        meter = new HeapMeter(heap, storage.logs());
         long diskBytes = context.dependencies()
                 .files()
                 .totalBytes(storage.logs().directories().getFirst().directory());
-        capacity = settings.capacity(heapBytes);
-        budgets = settings.partitionBudgets(heapBytes, diskBytes);
-        uploads = new UploadQueue(context.objects(), heapBytes);
+        budgets = settings.partitionBudgets(heap, diskBytes);
+        uploads = new UploadQueue(context.objects(), heap.account(HeapUse.REMOTE_SEGMENTS));
         queueMemory = new QueueMemory(context.heap());
         replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
         producerExpiry = new ProducerExpiry(
@@ -143,11 +144,10 @@ final class StateMachines {
                 context.clock(),
                 context.threads()::readStateUnlessStopped);
         topics = new KnownTopics(storage.loaded());
-        coordinators =
-                new Coordinators(replication.host, coordinatorDependencies(settings.groups(heapBytes, diskBytes)));
+        coordinators = new Coordinators(replication.host, coordinatorDependencies(settings.groups(heap, diskBytes)));
         transactions = new TransactionCoordinators(
-                replication.host, transactionDependencies(settings.transactions(heapBytes, diskBytes)));
-        liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), capacity);
+                replication.host, transactionDependencies(settings.transactions(heap, diskBytes)));
+        liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), this::capacity);
         lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecycleDependencies()));
         halts = lifecycle.halts();
         replication.host.addHaltListener(halts::onHalted);
@@ -167,6 +167,27 @@ final class StateMachines {
         controller.advanceMoves(context.clock().nanos());
         caughtUp = metadataCaughtUp;
         lifecycle.retry();
+        measureHeap();
+    }
+
+    private void measureHeap() {
+        meter.measureMetadata(metadata.image());
+        meter.measureLogs();
+        meter.measureProducers(budgets.producers());
+        long cachedBytes = budgets.producers().cachedBytes()
+                + meter.measureCoordinators(
+                        coordinators, settings.groupTopicPartitions(), HeapUse.GROUPS, HeapMeter.Cached.GROUPS)
+                + meter.measureCoordinators(
+                        transactions,
+                        settings.transactionTopicPartitions(),
+                        HeapUse.TRANSACTIONS,
+                        HeapMeter.Cached.TRANSACTIONS);
+        context.heap().account(HeapUse.STATE_CACHE).set(cachedBytes);
+    }
+
+    /** Thread-safe. */
+    BrokerCapacity capacity() {
+        return settings.capacity(context.heap());
     }
 
     /** The voters of the metadata group, as last reported by the local replica. */
@@ -201,12 +222,9 @@ final class StateMachines {
                 Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0));
         limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
         limits.addAll(transactions.limits(settings.transactionTopicPartitions()));
-        // The metadata log is no partition replica.
-        long hosted = storage.logs().directories().stream()
-                        .mapToLong(LogDirectory::groupCount)
-                        .sum()
-                - 1;
-        limits.addAll(controller.limits(hosted, capacity));
+        limits.addAll(controller.limits(
+                meter.hostedReplicas(), capacity(), context.heap().account(HeapUse.METADATA)));
+        limits.add(context.heap().usage());
         return limits;
     }
 
@@ -234,7 +252,7 @@ final class StateMachines {
                         context.threads().backlogReads(),
                         new RemoteCache(
                                 context.objects(),
-                                context.dependencies().platform().heapBytes(),
+                                context.heap().account(HeapUse.REMOTE_CACHE),
                                 context.clock(),
                                 context.threads()::scheduleUnlessStopped)),
                 reassignments::of,
@@ -255,7 +273,7 @@ final class StateMachines {
                 .add(
                         "log cleaner",
                         new LogCleaner(
-                                settings.cleaner(platform.heapBytes()),
+                                settings.cleaner(context.heap()),
                                 thread,
                                 storage.logs().scheduler(),
                                 context.clock(),

@@ -19,6 +19,7 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -70,7 +71,7 @@ class FrontEndTest implements LeaderLookup {
             OpenAccess.control(),
             OpenAccess.quotas(),
             Interception.NONE,
-            new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
+            new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}));
 
     @BeforeEach
     void lead() {
@@ -107,7 +108,7 @@ class FrontEndTest implements LeaderLookup {
                 OpenAccess.control(),
                 OpenAccess.quotas(),
                 Interception.NONE,
-                new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
+                new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}));
         api.subscribe(
                 context,
                 new FetchApi.Subscribe(LOCAL, null, OptionalLong.of(0), false, false, Isolation.READ_UNCOMMITTED),
@@ -141,7 +142,7 @@ class FrontEndTest implements LeaderLookup {
                         OpenAccess.control(),
                         OpenAccess.quotas(),
                         Interception.NONE,
-                        new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}))
+                        new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}))
                 .subscribe(
                         context,
                         new FetchApi.Subscribe(

@@ -101,7 +101,7 @@ class CommandEvaluatorTest {
 
     @Test
     void rejectsPartitionsThatABrokerHasNoRoomFor() throws FailureException {
-        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, new BrokerCapacity(100, 200));
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 200));
         alive.forEach(live::onHeartbeat);
         live.onCapacityReported(2, new BrokerCapacity(10, 1_000));
         CommandEvaluator limited =
@@ -295,7 +295,7 @@ class CommandEvaluatorTest {
     @Test
     void newControllerRejectsANewIncarnationOnlyIfTheOldOneSendsHeartbeats() {
         AtomicLong nanos = new AtomicLong();
-        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, BrokerCapacity.UNLIMITED);
+        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, () -> BrokerCapacity.UNLIMITED);
         liveness.onBecomeLeader();
         var elected = new CommandEvaluator(ControllerSettings.DEFAULT, liveness, this::nextId, List.of(1, 2, 3));
         Executable replace = () -> elected.evaluate(image, new RegisterBroker(broker(1, 99)));
@@ -452,7 +452,7 @@ class CommandEvaluatorTest {
     @Test
     void newControllerGivesBrokersTimeToRegister() throws FailureException {
         AtomicLong nanos = new AtomicLong();
-        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, BrokerCapacity.UNLIMITED);
+        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, () -> BrokerCapacity.UNLIMITED);
         liveness.onBecomeLeader();
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(4), 1));
         assertEquals(ErrorReason.NO_LEADER, rejection(liveness, List.of(), 4));

@@ -100,7 +100,7 @@ class MetadataGroupModelTest {
                     List.of(0, 1, 2),
                     TestState.image(stores[i], groups[i].self),
                     publishers[i],
-                    new BrokerLiveness(() -> 0, 1, BrokerCapacity.UNLIMITED),
+                    new BrokerLiveness(() -> 0, 1, () -> BrokerCapacity.UNLIMITED),
                     () -> new UUID(seed, ++ids),
                     wallClock,
                     status -> {},

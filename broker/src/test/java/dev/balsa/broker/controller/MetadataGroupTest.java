@@ -59,7 +59,8 @@ class MetadataGroupTest {
     private final MemoryStateStore memory = new MemoryStateStore();
     private final MetadataPublisher publisher = new MetadataPublisher(MetadataImage.EMPTY);
     private final List<String> fatal = new ArrayList<>();
-    private final BrokerLiveness liveness = new BrokerLiveness(() -> nowNanos, 3 * SECOND, BrokerCapacity.UNLIMITED);
+    private final BrokerLiveness liveness =
+            new BrokerLiveness(() -> nowNanos, 3 * SECOND, () -> BrokerCapacity.UNLIMITED);
     private final TestRetention retention = new TestRetention();
     private MetadataGroup controller = start();
 

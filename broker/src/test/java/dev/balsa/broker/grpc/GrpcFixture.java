@@ -16,6 +16,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
@@ -105,7 +106,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                 OpenAccess.control(),
                 OpenAccess.quotas(),
                 Interception.NONE,
-                new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
+                new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}));
         channel = serve(
                 new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),
                 new FetchService(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.BatchLocation;
@@ -124,7 +125,7 @@ class AcknowledgementTest {
 
     @Test
     void pendingIsMatchedByIndexAndTerm() {
-        PendingProduces pending = new PendingProduces(() -> 0, new UncommittedBytes(1_000));
+        PendingProduces pending = new PendingProduces(() -> 0, new UncommittedBytes(HeapAccount.fixed(1_000)));
         Produced produced = new Produced();
         pending.onAppended(new BatchLocation(5, 1, 10, 10, 0, 0), write(produced));
         pending.onCommitted(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "overwritten by another entry"));
@@ -135,7 +136,7 @@ class AcknowledgementTest {
     /** A former leader may never report its usage again. */
     @Test
     void leadershipLossReleasesBudgetImmediately() {
-        UncommittedBytes budget = new UncommittedBytes(1_000);
+        UncommittedBytes budget = new UncommittedBytes(HeapAccount.fixed(1_000));
         PendingProduces pending = new PendingProduces(() -> 0, budget);
         pending.onAppended(new BatchLocation(5, 1, 10, 10, 0, 0), write(new Produced()));
         pending.updateBudget();

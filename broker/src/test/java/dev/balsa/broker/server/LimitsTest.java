@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AclEntry;
@@ -494,7 +495,8 @@ class LimitsTest {
         BrokerSettings settings = BrokerSettings.of(
                 new ConfigReader().overrides(Map.of("log.dir", "data")).read());
         assertEquals(4_000, settings.maxConnections(65_536, 3));
-        ConnectionBudget budget = new ConnectionBudget(() -> settings.maxConnections(4_096, 3));
+        ConnectionBudget budget =
+                new ConnectionBudget(() -> settings.maxConnections(4_096, 3), HeapAccount.fixed(1 << 30));
         assertEquals(
                 1_216,
                 IntStream.range(0, 4_000)

@@ -1,6 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
@@ -83,7 +84,9 @@ public final class ReplicaFixture {
                 new MemoryProducerStates(),
                 List.of(),
                 Copy.of(budgets())
-                        .with(PartitionBudgets::uncommitted, new UncommittedBytes(maxUncommittedBytes))
+                        .with(
+                                PartitionBudgets::uncommitted,
+                                new UncommittedBytes(HeapAccount.fixed(maxUncommittedBytes)))
                         .build());
     }
 
@@ -94,13 +97,13 @@ public final class ReplicaFixture {
                 new MemoryProducerStates(),
                 List.of(),
                 Copy.of(budgets())
-                        .with(PartitionBudgets::aborted, new AbortedMemory(limitBytes))
+                        .with(PartitionBudgets::aborted, new AbortedMemory(HeapAccount.fixed(limitBytes)))
                         .build());
     }
 
     public static PartitionBudgets budgets() {
         return PartitionBudgets.of(
-                /* heapBytes= */ 1 << 30, /* producerCacheBytes= */ 1 << 26, /* maxProducerRows= */ Long.MAX_VALUE);
+                new HeapBudget(1 << 30), /* producerCacheBytes= */ 1 << 26, /* maxProducerRows= */ Long.MAX_VALUE);
     }
 
     /** A replica that restarts with existing producer state and segments. */
@@ -122,7 +125,7 @@ public final class ReplicaFixture {
                             backlogReads++;
                             coldReads.add(read);
                         },
-                        new RemoteCache(remote, 1 << 30, clock, remote::schedule)),
+                        new RemoteCache(remote, HeapAccount.fixed(64 << 20), clock, remote::schedule)),
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),

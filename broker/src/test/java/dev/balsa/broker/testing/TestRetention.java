@@ -1,6 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.compaction.LogCleaner;
@@ -37,13 +38,13 @@ public final class TestRetention {
     }
 
     public static UploadQueue noUploads() {
-        return new UploadQueue(new NoObjectStorage(new ObjectKeys("test"), 1), 1 << 30);
+        return new UploadQueue(new NoObjectStorage(new ObjectKeys("test"), 1), HeapAccount.fixed(64 << 20));
     }
 
     /** A cleaner for partitions that are never compacted. */
     public static LogCleaner idleCleaner() {
         return new LogCleaner(
-                new CleanerSettings(1 << 10, 1 << 20, 0),
+                new CleanerSettings(HeapAccount.fixed(1 << 30), 1 << 10, 1 << 20, 0),
                 new ScheduledThreadPoolExecutor(0),
                 new BackgroundScheduler(() -> 0),
                 () -> 0,

@@ -15,7 +15,9 @@ import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
@@ -123,17 +125,24 @@ public final class AclHandlers {
                 body,
                 DeleteAclsResponseData.class,
                 () -> security.deleteMatchingAcls(request, acl -> matchesAny(filters, binding(acl)))
-                        .thenApply(deleted -> new DeleteAclsResponseData()
-                                .setFilterResults(filters.stream()
-                                        .map(filter -> new DeleteAclsFilterResult()
-                                                .setErrorMessage(null)
-                                                .setMatchingAcls(deleted.stream()
-                                                        .map(AclHandlers::binding)
-                                                        .filter(filter::matches)
-                                                        .map(binding ->
-                                                                DeleteAclsResponse.matchingAcl(binding, ApiError.NONE))
-                                                        .toList()))
-                                        .toList())));
+                        .thenApply(deleted -> deletions(filters, deleted)));
+    }
+
+    /** Every filter may match every ACL, so the filters share the descriptions. */
+    private static DeleteAclsResponseData deletions(List<AclBindingFilter> filters, List<Acl> deleted) {
+        Map<AclBinding, DeleteAclsResponseData.DeleteAclsMatchingAcl> described = new LinkedHashMap<>();
+        deleted.stream()
+                .map(AclHandlers::binding)
+                .forEach(binding -> described.put(binding, DeleteAclsResponse.matchingAcl(binding, ApiError.NONE)));
+        return new DeleteAclsResponseData()
+                .setFilterResults(filters.stream()
+                        .map(filter -> new DeleteAclsFilterResult()
+                                .setErrorMessage(null)
+                                .setMatchingAcls(described.entrySet().stream()
+                                        .filter(entry -> filter.matches(entry.getKey()))
+                                        .map(Map.Entry::getValue)
+                                        .toList()))
+                        .toList());
     }
 
     private static boolean matchesAny(List<AclBindingFilter> filters, AclBinding binding) {

@@ -38,6 +38,9 @@ public final class ConfigHandlers {
     /** Bounds the heap for one response. A topic has 37 options. */
     private static final int MAX_RESPONSE_CHARS = 24 << 20;
 
+    private static final int REFERENCE_BYTES = 8;
+    private static final int OPTION_BYTES = 512;
+
     private static final List<ConfigResource.Type> TYPES = List.of(
             ConfigResource.Type.GROUP,
             ConfigResource.Type.BROKER_LOGGER,
@@ -122,6 +125,7 @@ public final class ConfigHandlers {
                 .setName(resource.resourceName())
                 .build();
         List<DescribeConfigsResourceResult> options = new ArrayList<>();
+        int convertedBefore = converted.size();
         for (OptionEntry entry :
                 request.api().configs().describe(request, wanted).getOptionsList()) {
             // Options that the keys exclude count too, since they took as long to describe.
@@ -132,6 +136,9 @@ public final class ConfigHandlers {
                 options.add(converted.computeIfAbsent(entry, this::toKafka));
             }
         }
+        request.memory()
+                .reserveListing((long) REFERENCE_BYTES * options.size()
+                        + (long) OPTION_BYTES * (converted.size() - convertedBefore));
         return options;
     }
 

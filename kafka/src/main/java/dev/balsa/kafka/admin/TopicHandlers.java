@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
@@ -51,6 +52,7 @@ import org.jspecify.annotations.Nullable;
 /** Creates and deletes topics, and adds partitions. */
 public final class TopicHandlers {
     private static final int DEFAULT = -1;
+    private static final int OPTION_BYTES = 64;
     private static final String ASSIGNMENTS = "A manual assignment needs a live majority for each partition.";
 
     private TopicHandlers() {}
@@ -114,7 +116,15 @@ public final class TopicHandlers {
             result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
             return;
         }
-        for (OptionEntry entry : request.api().configs().describe(topic)) {
+        List<OptionEntry> options = request.api().configs().describe(topic);
+        try {
+            request.memory().reserveListing((long) OPTION_BYTES * options.size());
+        } catch (FailureException e) {
+            // The topic exists, so only the listing of its options fails.
+            result.setTopicConfigErrorCode(KafkaErrors.controller(e.failure()).code());
+            return;
+        }
+        for (OptionEntry entry : options) {
             result.configs()
                     .add(new CreatableTopicConfigs()
                             .setName(entry.getName())

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.KafkaRequest;
@@ -12,6 +13,8 @@ import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import java.util.List;
 import java.util.Locale;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
@@ -26,19 +29,18 @@ import org.apache.kafka.common.protocol.Errors;
 /** Serves ListGroups and DeleteGroups. */
 final class GroupAdministration {
     private static final String SHARE = "share";
+    /** A group in the response, without its name. */
+    private static final int LISTED_BYTES = 128;
 
     private GroupAdministration() {}
 
     /** Lists the groups that this broker coordinates; clients ask every broker. */
     static CompletableFuture<ListGroupsResponseData> list(KafkaRequest request, ListGroupsRequestData body) {
         var response = new ListGroupsResponseData();
-        if (!matches(body.typesFilter(), SHARE)) {
-            return list(request, body, "", response);
-        }
-        return request.api()
-                .shareGroups()
-                .list(request)
-                .thenCompose(shareGroups -> {
+        CompletableFuture<SortedMap<String, Integer>> shares = matches(body.typesFilter(), SHARE)
+                ? request.api().shareGroups().list(request)
+                : CompletableFuture.completedFuture(new TreeMap<>());
+        return shares.thenCompose(shareGroups -> {
                     shareGroups.forEach((name, members) -> response.groups()
                             .add(new ListedGroup()
                                     .setGroupId(name)
@@ -62,6 +64,11 @@ final class GroupAdministration {
         return request.api().groups().list(request, query).thenCompose(page -> {
             if (page.getUnreachablePartitionsCount() > 0) {
                 return loading();
+            }
+            try {
+                request.memory().reserveListing((long) LISTED_BYTES * page.getGroupsCount() + page.getSerializedSize());
+            } catch (FailureException e) {
+                return CompletableFuture.failedFuture(e);
             }
             page.getGroupsList().stream()
                     .map(GroupAdministration::listed)

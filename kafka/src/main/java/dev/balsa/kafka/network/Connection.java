@@ -71,8 +71,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
         context = new ConnectionContext(
                 channel, loop, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
-        frames = new FrameReader(() -> new MemoryAccount(dependencies.memory(), shares), login);
+        frames = new FrameReader(() -> withPrincipal(new MemoryAccount(dependencies.memory(), shares)), login);
         maxFrameBytes = dependencies.memory().maxBatchBytes() + ENVELOPE_BYTES;
+    }
+
+    private MemoryAccount withPrincipal(MemoryAccount account) {
+        if (login.isAuthenticated()) {
+            account.setPrincipal(login.principal().name());
+        }
+        return account;
     }
 
     @Override
@@ -229,6 +236,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             waiting = null;
             if (next.key() == ApiKeys.PRODUCE) {
                 context.setClientId(next.clientId());
+                var _ = withPrincipal(context.memory());
             }
             running.add(next);
             runningBytes += next.sizeBytes();

@@ -3,8 +3,9 @@ package dev.balsa.kafka.network;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
@@ -43,6 +44,8 @@ import org.jspecify.annotations.Nullable;
 final class Exchange implements KafkaRequest {
     /** Smaller responses are not charged: a connection has few at a time. */
     private static final int UNCHARGED_RESPONSE_BYTES = 16 << 10;
+    /** Each element of a request starts an operation and gets a result, which are larger than itself. */
+    private static final int WORK_PER_OBJECT_BYTE = 4;
 
     private final KafkaConnection connection;
     private final ListenerDependencies dependencies;
@@ -52,6 +55,7 @@ final class Exchange implements KafkaRequest {
     private final MemoryAccount memory;
     private final boolean isRawToken;
     private final boolean hasMemory;
+    private final long objectBytes;
     private final int sizeBytes;
     private final int oversizedBytes;
     private final int sequence;
@@ -110,7 +114,8 @@ final class Exchange implements KafkaRequest {
             header = new RequestHeader(ApiKeys.API_VERSIONS, (short) 0, "", bytes.getInt(2 * Short.BYTES));
             request = new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
         }
-        hasMemory = memory.reserve(reader.objectBytes());
+        objectBytes = reader.objectBytes();
+        hasMemory = memory.reserve(objectBytes);
         sequence =
                 ClientSoftware.of(connection).ordersRequests() ? header.correlationId() & Integer.MAX_VALUE : UNORDERED;
     }
@@ -151,10 +156,18 @@ final class Exchange implements KafkaRequest {
                             api().identity().brokerId(), dependencies.memory().maxBatchBytes())
                     .exceededBy(oversizedBytes));
         }
-        return hasMemory
-                ? handler.start(this, request.data())
-                : Futures.failed(Failure.of(
-                        ErrorReason.THROTTLED, "this broker has too many requests in flight; try again shortly"));
+        if (!hasMemory) {
+            return Futures.failed(
+                    Limit.REQUEST_MEMORY.failure(ErrorReason.THROTTLED, "this broker has too many requests in flight"));
+        }
+        try {
+            if (!handler.carriesRecords()) {
+                memory.reserveListing(WORK_PER_OBJECT_BYTE * objectBytes);
+            }
+        } catch (FailureException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return handler.start(this, request.data());
     }
 
     private @Nullable ApiMessage errorResponse(Throwable thrown) {
@@ -203,6 +216,7 @@ final class Exchange implements KafkaRequest {
         }
         List<ByteBuf> frame = writer.encode();
         releases = writer.releases();
+        memory.releaseListing(Long.MAX_VALUE);
         return frame;
     }
 

@@ -9,6 +9,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /**
  * One API of the Kafka protocol, and the code that serves it.
@@ -24,6 +25,8 @@ public record ApiHandler<Q extends ApiMessage>(
         Handler<Q> handler,
         Function<Failure, Errors> errors,
         String note) {
+    private static final int HEAP_PER_ENCODED_BYTE = 4;
+
     /** Runs on a network event loop and must not block. A handler serves all connections. */
     @FunctionalInterface
     public interface Handler<Q> {
@@ -58,10 +61,28 @@ public record ApiHandler<Q extends ApiMessage>(
     /** Calls the handler, and reports its exceptions through the future. */
     public CompletableFuture<? extends ApiMessage> start(KafkaRequest request, ApiMessage body) {
         try {
-            return handler.handle(request, type.cast(body));
+            CompletableFuture<? extends ApiMessage> response = handler.handle(request, type.cast(body));
+            return carriesRecords()
+                    ? response
+                    : response.thenCompose(built -> Futures.of(() -> charged(request, built)));
         } catch (FailureException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Whether the API is on the data path, which charges its memory as it goes. */
+    public boolean carriesRecords() {
+        return key == ApiKeys.PRODUCE
+                || key == ApiKeys.FETCH
+                || key == ApiKeys.SHARE_FETCH
+                || key == ApiKeys.SHARE_ACKNOWLEDGE;
+    }
+
+    /** A thread may build the responses of many connections before any of them is encoded. */
+    private static ApiMessage charged(KafkaRequest request, ApiMessage response) throws FailureException {
+        long sizeBytes = response.size(new ObjectSerializationCache(), request.version());
+        request.memory().growListingTo(HEAP_PER_ENCODED_BYTE * sizeBytes);
+        return response;
     }
 
     /** Returns the Kafka error for an exception of the handler. */

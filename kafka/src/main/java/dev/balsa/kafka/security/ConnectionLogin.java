@@ -66,6 +66,11 @@ public final class ConnectionLogin {
         return login == null && authenticator.isEnabled();
     }
 
+    /** Whether {@link #principal} is known. */
+    public boolean isAuthenticated() {
+        return login != null;
+    }
+
     /** Whether the connection's token has expired, and was not renewed in time. */
     public boolean hasExpired() {
         Principal current = login;

@@ -2,6 +2,7 @@ package dev.balsa.kafka.transaction;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
@@ -37,6 +38,9 @@ public final class TransactionListings {
     /** Kafka has these states too. */
     private static final Set<String> UNUSED_NAMES = Set.of("Dead", "PrepareEpochFence");
 
+    /** A transaction in the response, without its id. */
+    private static final int LISTED_BYTES = 64;
+
     private TransactionListings() {}
 
     public static List<ApiHandler<?>> all() {
@@ -60,7 +64,7 @@ public final class TransactionListings {
 
     /** The admin client repeats a listing only after COORDINATOR_LOAD_IN_PROGRESS. */
     private static Errors listingError(Failure failure) {
-        return failure.reason() == ErrorReason.NO_LEADER
+        return failure.reason() == ErrorReason.NO_LEADER || failure.reason() == ErrorReason.THROTTLED
                 ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                 : KafkaErrors.coordinator(failure);
     }
@@ -132,6 +136,12 @@ public final class TransactionListings {
             KafkaRequest request, ListTransactionsRequest query, ListTransactionsResponseData response) {
 
         return request.api().transactions().list(request, query).thenCompose(page -> {
+            try {
+                request.memory()
+                        .reserveListing((long) LISTED_BYTES * page.getTransactionsCount() + page.getSerializedSize());
+            } catch (FailureException e) {
+                return CompletableFuture.failedFuture(e);
+            }
             for (TransactionDescription found : page.getTransactionsList()) {
 
                 response.transactionStates()

@@ -170,7 +170,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 scheduler,
                 new CopyHost(),
                 settings.copyMinLagBytes(),
-                settings.maxCopyBytes(),
+                () -> Math.min(settings.maxCopyBytes(), commit.heapLimitBytes() / 4),
                 copyBytes);
         this.removal = new GroupRemoval(replicas, commit, segmentWriter);
         this.scrubber = new Scrubber(replicas::groups, scheduler);
@@ -624,6 +624,16 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             return StoreHealth.READ_ONLY;
         }
         return commit.isCongested(copyBytes.get()) ? StoreHealth.CONGESTED : StoreHealth.OPEN;
+    }
+
+    /** The entries that are queued, or not in a segment yet. Thread-safe. */
+    public long heapBytes() {
+        return commit.queuedBytes() + copyBytes.get() + tailBytes.sum();
+    }
+
+    /** Applies backpressure earlier than the settings ask for, so that {@link #heapBytes} stays near this. */
+    public void limitHeap(long bytes) {
+        commit.limitHeap(bytes);
     }
 
     @Override

@@ -93,6 +93,7 @@ public final class GroupCommit {
 
     private volatile long publishedWaits;
     private volatile boolean isStalled;
+    private volatile long heapLimitBytes = Long.MAX_VALUE;
     private final AtomicLong partsDone = new AtomicLong();
 
     public GroupCommit(
@@ -169,7 +170,16 @@ public final class GroupCommit {
      * @param copyBytes the size of the unfinished copies, which may move to the queue at any time
      */
     public boolean isCongested(long copyBytes) {
-        return isStalled || queuedBytes.get() + copyBytes > queueBytes / 2;
+        return isStalled || queuedBytes.get() + copyBytes > queueBytes / 2 || queuedBytes.get() > heapLimitBytes / 2;
+    }
+
+    /** Lowers the threshold of congestion, and the limit on entries that are not in segments, to half of this each. */
+    public void limitHeap(long bytes) {
+        heapLimitBytes = bytes;
+    }
+
+    public long heapLimitBytes() {
+        return heapLimitBytes;
     }
 
     /** Number of times writes had to wait for a free file or for memory. */
@@ -277,7 +287,7 @@ public final class GroupCommit {
         boolean isClosing = !drained.isEmpty() && !background.isDiskFull();
         int dataCapacity = journal.capacity(isClosing ? FramePriority.CHECKPOINT : FramePriority.DATA);
         int controlCapacity = journal.capacity(isClosing ? FramePriority.CHECKPOINT : FramePriority.CONTROL);
-        boolean memoryFull = tailBytes.sum() > memoryBytes && background.hasBacklog();
+        boolean memoryFull = tailBytes.sum() > Math.min(memoryBytes, heapLimitBytes / 2) && background.hasBacklog();
         for (PendingWrite next = writes.peek(); next != null && !isFull(); next = writes.peek()) {
             if (next.reset() != null && next.group().journalState().isInPlan(plan.number())) {
                 // A reset must be its group's first record in a frame, since recovery treats earlier records

@@ -15,6 +15,7 @@ import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Appends the committed entries that lagging replicas receive to their segments, bypassing the journal. A copy is
@@ -72,7 +73,7 @@ public final class SegmentCopier {
     private final BackgroundScheduler scheduler;
     private final Host host;
     private final long minLagBytes;
-    private final long maxQueuedBytes;
+    private final LongSupplier maxQueuedBytes;
     private final AtomicLong queuedBytes;
     private final AtomicLong copiedBytes = new AtomicLong();
     private final Queue<Copy> submitted = new ConcurrentLinkedQueue<>();
@@ -92,7 +93,7 @@ public final class SegmentCopier {
             BackgroundScheduler scheduler,
             Host host,
             long minLagBytes,
-            long maxQueuedBytes,
+            LongSupplier maxQueuedBytes,
             AtomicLong queuedBytes) {
         this.segmentWriter = segmentWriter;
         this.scheduler = scheduler;
@@ -111,7 +112,7 @@ public final class SegmentCopier {
             return false;
         }
         long bytes = entries.stream().mapToLong(Entry::sizeBytes).sum();
-        if (queuedBytes.addAndGet(bytes) > maxQueuedBytes) {
+        if (queuedBytes.addAndGet(bytes) > maxQueuedBytes.getAsLong()) {
             queuedBytes.addAndGet(-bytes);
             return false;
         }
@@ -141,7 +142,7 @@ public final class SegmentCopier {
                 continue;
             }
             // A full queue would send the next copies through the journal, where they disturb writes more.
-            boolean isUrgent = !queue.getFirst().mayYield() || queuedBytes.get() > maxQueuedBytes / 2;
+            boolean isUrgent = !queue.getFirst().mayYield() || queuedBytes.get() > maxQueuedBytes.getAsLong() / 2;
             boolean isOverdue = scheduler.nanos() - yieldingSinceNanos >= MAX_YIELD_NANOS;
             long delayNanos = isUrgent || isOverdue ? 0 : scheduler.delayNanos(BackgroundTask.CATCH_UP);
             if (delayNanos == 0) {

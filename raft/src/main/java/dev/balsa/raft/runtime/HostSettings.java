@@ -40,6 +40,11 @@ public record HostSettings(
         return DEFAULT.withLoops(Math.max(1, cores / 2));
     }
 
+    public HostSettings withCacheBytes(long bytes) {
+        return new HostSettings(
+                loops, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, bytes);
+    }
+
     public HostSettings withLoops(int count) {
         return new HostSettings(
                 count, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, cacheBytes);

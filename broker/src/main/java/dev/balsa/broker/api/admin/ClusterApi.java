@@ -8,6 +8,7 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -51,6 +52,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterApi {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterApi.class);
+    /** The query for the status of one replica, and its result. */
+    private static final int REPLICA_BYTES = 512;
 
     /** @param replicaBytes the size of each replica in the directory, except that of the metadata log */
     public record DirectoryUsage(DataDirectoryStatus status, Map<PartitionId, Long> replicaBytes) {}
@@ -124,24 +127,32 @@ public final class ClusterApi {
     /** Without a topic, lists all of this broker's replicas, including that of the metadata log. */
     public CompletableFuture<ListReplicasResponse> listReplicas(RequestContext context, ListReplicasRequest request) {
         return accessControl
-                .ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> listReplicas(request.getTopic()))
+                .ifAllowed(
+                        context,
+                        AclOperation.DESCRIBE,
+                        Resource.CLUSTER,
+                        () -> listReplicas(context, request.getTopic()))
                 .thenApply(found ->
                         ListReplicasResponse.newBuilder().addAllReplicas(found).build());
     }
 
-    private CompletableFuture<List<ReplicaStatus>> listReplicas(String topic) {
+    private CompletableFuture<List<ReplicaStatus>> listReplicas(RequestContext context, String topic)
+            throws FailureException {
         List<RaftGroupId> ids = new ArrayList<>(List.of(RaftGroupId.METADATA));
         replicas.all().forEach(replica -> ids.add(replica.group()));
         coordinators.forEach(registry -> registry.all().forEach(coordinator -> ids.add(coordinator.id())));
-        List<CompletableFuture<ReplicaStatus>> statuses = new ArrayList<>();
+        List<RaftGroup> groups = new ArrayList<>();
         for (RaftGroupId id : ids) {
             RaftGroup group = host.group(id);
             if (group != null
                     && (topic.isEmpty() || topic.equals(group.log().descriptor().topic()))) {
-                statuses.add(CompletableFuture.supplyAsync(() -> status(group), group::execute));
+                groups.add(group);
             }
         }
-        return Futures.all(statuses);
+        context.memory().reserveListing((long) REPLICA_BYTES * groups.size());
+        return Futures.all(groups.stream()
+                .map(group -> CompletableFuture.supplyAsync(() -> status(group), group::execute))
+                .toList());
     }
 
     public CompletableFuture<ListDataDirectoriesResponse> listDirectories(RequestContext context) {

@@ -1,6 +1,8 @@
 package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -23,11 +25,10 @@ public final class FetchSessions {
     /** Some clients ask for a session with every request, and never use one. */
     private static final int MAX_UNUSED = 256;
 
-    private static final int BUDGETS_PER_HEAP = 32;
-
     private record Cached(FetchSession session, long sizeBytes, long usedNanos) {}
 
-    private final long limitBytes;
+    private final HeapAccount account;
+    private final FairShares principals = new FairShares();
     private final IntSupplier random;
     private final MonotonicClock clock;
     private final Quotas.Timer timer;
@@ -36,23 +37,21 @@ public final class FetchSessions {
     /** The sessions that have had no incremental request, oldest first. */
     private final SequencedSet<Integer> unused = new LinkedHashSet<>();
 
-    private long usedBytes;
     private long rejections;
     private boolean isExpiryScheduled;
 
     /**
-     * @param heapBytes the broker's heap, of which the sessions take up to 1/32
      * @param random yields ids, which must not repeat those from before a restart
      */
-    public FetchSessions(long heapBytes, IntSupplier random, MonotonicClock clock, Quotas.Timer timer) {
-        this.limitBytes = heapBytes / BUDGETS_PER_HEAP;
+    public FetchSessions(HeapAccount account, IntSupplier random, MonotonicClock clock, Quotas.Timer timer) {
+        this.account = account;
         this.random = random;
         this.clock = clock;
         this.timer = timer;
     }
 
     public synchronized LimitUsage usage() {
-        return new LimitUsage(Limit.FETCH_SESSIONS, usedBytes, limitBytes, rejections);
+        return new LimitUsage(Limit.FETCH_SESSIONS, account.usedBytes(), account.limitBytes(), rejections);
     }
 
     /** Returns the id of the session, or 0 if it is declined. */
@@ -92,14 +91,15 @@ public final class FetchSessions {
 
     private boolean store(int id, FetchSession session, long sizeBytes) {
         // An unused session watches no partition, so it needs no closing.
-        while (usedBytes + sizeBytes > limitBytes && sizeBytes <= limitBytes && !unused.isEmpty()) {
+        while (sizeBytes > account.freeBytes() && sizeBytes <= account.limitBytes() && !unused.isEmpty()) {
             remove(unused.getFirst());
         }
-        if (usedBytes + sizeBytes > limitBytes) {
+        String principal = session.owner.principal();
+        if (!principals.admits(principal, sizeBytes, account.freeBytes()) || !account.tryAdd(sizeBytes)) {
             rejections++;
             return false;
         }
-        usedBytes += sizeBytes;
+        principals.add(principal, sizeBytes);
         sessions.put(id, new Cached(session, sizeBytes, clock.nanos()));
         return true;
     }
@@ -107,7 +107,10 @@ public final class FetchSessions {
     private synchronized boolean remove(int id) {
         Cached removed = sessions.remove(id);
         unused.remove(id);
-        usedBytes -= removed == null ? 0 : removed.sizeBytes();
+        if (removed != null) {
+            account.add(-removed.sizeBytes());
+            principals.add(removed.session().owner.principal(), -removed.sizeBytes());
+        }
         return removed != null;
     }
 

@@ -131,8 +131,8 @@ public final class ClassicGroupApi {
     private CompletableFuture<CoordinatorReply> await(RequestContext context, GroupRequest request, int sizeBytes) {
         long deadlineNanos = clock.nanos() + context.timeoutNanos();
         return router.route(request.group(), coordinator -> {
-            CompletableFuture<CoordinatorReply> reply =
-                    coordinator.submit(request, context.sequence(), sizeBytes, 0, deadlineNanos);
+            CompletableFuture<CoordinatorReply> reply = coordinator.submit(
+                    request, context.principal().name(), context.sequence(), sizeBytes, 0, deadlineNanos);
             context.onCancel(() -> reply.cancel(false));
             return reply;
         });

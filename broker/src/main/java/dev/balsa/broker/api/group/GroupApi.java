@@ -10,6 +10,7 @@ import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
@@ -62,6 +63,8 @@ public final class GroupApi {
 
     private static final long LAG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final int MAX_CAUSE_CHARS = 249;
+    /** A listed group with the longest name. */
+    private static final int LISTING_BYTES = 400;
 
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
     public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
@@ -174,7 +177,12 @@ public final class GroupApi {
             return router.route(
                             heartbeat.group(),
                             coordinator -> coordinator.submit(
-                                    authorized, context.sequence(), sizeBytes, waitMs, deadlineNanos))
+                                    authorized,
+                                    context.principal().name(),
+                                    context.sequence(),
+                                    sizeBytes,
+                                    waitMs,
+                                    deadlineNanos))
                     .thenCompose(reply -> accessControl.serve(context, current -> {
                         Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
                         // The request omits an unchanged subscription, and the ACLs may have changed during the long
@@ -274,9 +282,11 @@ public final class GroupApi {
             access.require(AclOperation.DESCRIBE, Resource.topic(query.getTopic()));
         }
         GroupFilter filter = GroupFilter.of(query, topics.catalog());
-        Map<String, Group> lagWanted = new ConcurrentHashMap<>();
+        Map<String, GroupsState> lagWanted = new ConcurrentHashMap<>();
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
+        long pagesBytes = LISTING_BYTES * router.listedGroups(query.getPageSize(), query.getNoForward());
+        context.memory().reserveListing(pagesBytes);
         List<CompletableFuture<ListGroupsResponse>> pages = new ArrayList<>();
         SortedMap<Integer, List<Integer>> remote = new TreeMap<>();
         for (int partition = 0; partition < router.partitions(); partition++) {
@@ -294,13 +304,17 @@ public final class GroupApi {
         }
         if (query.getIncludeLag()) {
             CompletableFuture<ListGroupsResponse> local = Futures.all(List.copyOf(pages))
-                    .thenComposeAsync(all -> withLag(access, merge(all, query), filter, lagWanted), router.executor());
+                    .thenComposeAsync(
+                            all -> Futures.attempt(() -> withLag(access, merge(all, query), filter, lagWanted)),
+                            router.executor());
             pages.clear();
             pages.add(local);
         }
         remote.forEach((leaderId, partitions) ->
                 pages.add(orUnreachable(peers.listGroups(context, leaderId, query, timeoutNanos), partitions)));
-        return Futures.all(pages).thenApply(all -> merge(all, query));
+        return Futures.all(pages)
+                .thenApply(all -> merge(all, query))
+                .whenComplete((_, _) -> context.memory().releaseListing(pagesBytes));
     }
 
     /** A description names the group's topics, so it is withheld as a whole, as in KIP-848. */
@@ -321,6 +335,8 @@ public final class GroupApi {
                                     + " consumes topics that this principal may not describe; an administrator can allow it with `balsa acl add`")
                     .toException();
         }
+        // The group may have been read from disk, and its description is about as large again.
+        access.context().memory().reserveListing(2 * GroupsQuota.sizeBytes(group));
         return group;
     }
 
@@ -332,16 +348,18 @@ public final class GroupApi {
     }
 
     private CompletableFuture<ListGroupsResponse> withLag(
-            Access access, ListGroupsResponse page, GroupFilter filter, Map<String, Group> groups) {
+            Access access, ListGroupsResponse page, GroupFilter filter, Map<String, GroupsState> groups)
+            throws FailureException {
         long deadlineNanos =
                 clock.nanos() + Math.min(LAG_TIMEOUT_NANOS, access.context().timeoutNanos() / 2);
         Set<String> topicNames = filter.topic().isEmpty() ? Set.of() : Set.of(filter.topic());
         List<CompletableFuture<GroupListing>> listings = new ArrayList<>();
         long budget = MAX_LAG_PARTITIONS;
         for (GroupListing listing : page.getGroupsList()) {
-            Group group = Objects.requireNonNull(groups.get(listing.getGroup()));
-            long partitions = filter.partitions(group).count();
-            if (partitions > budget) {
+            // Read one at a time, since a page of whole groups may exceed the heap.
+            Group group = Objects.requireNonNull(groups.get(listing.getGroup())).group(listing.getGroup());
+            long partitions = group == null ? 0 : filter.partitions(group).count();
+            if (group == null || partitions > budget) {
                 listings.add(CompletableFuture.completedFuture(listing));
             } else {
                 budget -= partitions;
@@ -363,18 +381,18 @@ public final class GroupApi {
                 .build();
     }
 
-    /** @param lagWanted receives the listed groups, if the query asks for their lag */
+    /** @param lagWanted receives the state that has each listed group, if the query asks for the lag */
     private ListGroupsResponse page(
             Access access,
             GroupsState state,
             ListGroupsRequest query,
             GroupFilter filter,
-            Map<String, Group> lagWanted) {
+            Map<String, GroupsState> lagWanted) {
         ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
         Set<GroupState> states = Set.copyOf(query.getStatesList());
         boolean needsEmpty = states.isEmpty() || states.contains(GroupState.GROUP_STATE_EMPTY);
         for (Group group : needsEmpty
-                ? state.groups().valuesAfter(query.getPageToken())
+                ? state.groups().valuesAfter(query.getPageToken(), name -> filter.read(state.groups(), name))
                 : state.groups().resident()) {
             if (CachedTable.NAME_ORDER.compare(group.name(), query.getPageToken()) > 0
                     && (states.isEmpty() || states.contains(state(group)))
@@ -386,7 +404,7 @@ public final class GroupApi {
                 }
                 page.addGroups(listing(group));
                 if (query.getIncludeLag()) {
-                    lagWanted.put(group.name(), group);
+                    lagWanted.put(group.name(), state);
                 }
             }
         }

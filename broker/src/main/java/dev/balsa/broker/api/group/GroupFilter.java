@@ -3,6 +3,7 @@ package dev.balsa.broker.api.group;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import java.util.Locale;
 import java.util.UUID;
@@ -23,9 +24,22 @@ record GroupFilter(String namePart, String topic, @Nullable UUID topicId) {
                 query.getNameContains().toLowerCase(Locale.ROOT), query.getTopic(), topic == null ? null : topic.id());
     }
 
+    private boolean matchesName(String name) {
+        return name.toLowerCase(Locale.ROOT).contains(namePart);
+    }
+
+    /** Reads as much of a group as {@link #matches} needs. Returns null if its name rules it out. */
+    @Nullable
+    Group read(CachedTable<Group> groups, String name) {
+        if (!matchesName(name)) {
+            return null;
+        }
+        return topic.isEmpty() ? groups.getSummary(name) : groups.get(name);
+    }
+
     boolean matches(Group group) {
         return !group.isShare()
-                && group.name().toLowerCase(Locale.ROOT).contains(namePart)
+                && matchesName(group.name())
                 && (topic.isEmpty()
                         || partitions(group).findAny().isPresent()
                         || group.members().values().stream()

@@ -20,6 +20,8 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -50,7 +52,8 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
             RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
-                coordinator -> coordinator.submit(request, client.sequence(), sizeBytes, 0, deadlineNanos));
+                coordinator -> coordinator.submit(
+                        request, client.principal().name(), client.sequence(), sizeBytes, 0, deadlineNanos));
     }
 
     /** Submits a request after a brief wait for the markers that it depends on. */
@@ -89,6 +92,25 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
     <T> CompletableFuture<T> readAll(int partition, long deadlineNanos, Function<GroupsState, T> reader) {
         return onReplica(partition, coordinator -> coordinator.read("", deadlineNanos))
                 .thenApplyAsync(snapshot -> reader.apply(snapshot.state()), executor);
+    }
+
+    /** The most groups that one listing can collect: a page of each local partition and of each other broker. */
+    long listedGroups(int pageSize, boolean isLocal) {
+        long groups = 0;
+        Set<Integer> others = new HashSet<>();
+        for (int partition = 0; partition < partitions(); partition++) {
+            int leaderId = leader(partition).leaderId();
+            if (leaderId == brokerId()) {
+                groups += Math.min(
+                        pageSize,
+                        countLocal(
+                                partition,
+                                local -> local.state().groups().sizes().count()));
+            } else if (!isLocal && others.add(leaderId)) {
+                groups += pageSize;
+            }
+        }
+        return groups;
     }
 
     /** Returns a consumer group. */

@@ -63,6 +63,10 @@ import org.jspecify.annotations.Nullable;
 public final class OffsetApi {
     /** Estimated size of one offset in the coordinator's queue. */
     private static final int OFFSET_BYTES = 64;
+    /** Estimated heap of one offset as read from disk and in a response, without its metadata. */
+    private static final int LISTED_OFFSET_BYTES = 384;
+    /** The lookup of one partition's position, and its part of a response. */
+    private static final int POSITION_BYTES = 1 << 10;
 
     private final GroupRouter router;
     private final KnownTopics topics;
@@ -253,6 +257,7 @@ public final class OffsetApi {
             Set<PartitionKey> unstable =
                     requireStable ? snapshot.state().pending().of(name).keySet() : Set.of();
             List<GroupOffset> offsets = partitions.isEmpty() ? all(group, unstable) : resolve(group, partitions);
+            reserve(context, offsets, LISTED_OFFSET_BYTES);
             return CompletableFuture.completedFuture(offsets.stream()
                     .map(offset -> offset.topicId() != null && unstable.contains(offset.key())
                             ? new Fetched(
@@ -260,6 +265,17 @@ public final class OffsetApi {
                             : new Fetched(offset, null))
                     .toList());
         });
+    }
+
+    private static void reserve(RequestContext context, List<GroupOffset> offsets, int bytesEach)
+            throws FailureException {
+        long bytes = (long) bytesEach * offsets.size();
+        for (GroupOffset offset : offsets) {
+            bytes += offset.committed() == null
+                    ? 0
+                    : offset.committed().metadata().length();
+        }
+        context.memory().reserveListing(bytes);
     }
 
     private List<GroupOffset> all(@Nullable Group group, Set<PartitionKey> pending) {
@@ -354,6 +370,7 @@ public final class OffsetApi {
                                         AclOperation.READ,
                                         Resource.topic(offset.partition().topic())))
                                 .toList();
+                        reserve(context, offsets, POSITION_BYTES);
                         OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
                         List<PartitionPositions.Query> queries = offsets.stream()
                                 .map(offset -> new PartitionPositions.Query(
@@ -416,7 +433,9 @@ public final class OffsetApi {
 
     /** Covers the topics that the principal may describe; the caller has authorized the group. */
     CompletableFuture<GetGroupLagResponse> measureLag(
-            Access access, Group group, Set<String> topicNames, long deadlineNanos) {
+            Access access, Group group, Set<String> topicNames, long deadlineNanos) throws FailureException {
+        // The result must not retain the group.
+        String name = group.name();
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();
         for (Map.Entry<String, Member> entry : group.members().entrySet()) {
@@ -429,13 +448,14 @@ public final class OffsetApi {
                         || topicNames.contains(offset.partition().topic()))
                 .filter(offset -> access.mayDescribeTopic(offset.partition().topic()))
                 .toList();
+        reserve(access.context(), offsets, POSITION_BYTES);
         List<PartitionPositions.Query> queries = offsets.stream()
                 .map(offset -> new PartitionPositions.Query(
                         offset.partition(), OptionalLong.of(offset.offsetOrZero()), OptionalLong.empty()))
                 .toList();
         return positions.find(queries, deadlineNanos).thenApply(found -> {
             GetGroupLagResponse.Builder lag =
-                    GetGroupLagResponse.newBuilder().setGroup(group.name()).setAsOfMs(asOfMs);
+                    GetGroupLagResponse.newBuilder().setGroup(name).setAsOfMs(asOfMs);
             for (int i = 0; i < offsets.size(); i++) {
                 PartitionLag partition =
                         partitionLag(offsets.get(i), owners.get(offsets.get(i).key()), found.get(i));

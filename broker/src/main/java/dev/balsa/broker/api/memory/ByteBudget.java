@@ -1,26 +1,44 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A broker-wide memory limit, shared fairly between connections. Thread-safe.
+ * A broker-wide memory limit, shared fairly between connections and between {@linkplain FairShares principals}.
+ * Thread-safe.
  *
  * <p>A connection that already uses memory may acquire more only if at least its new total remains free. One
  * connection thus gets at most half, and n greedy ones leave 1/(n+1). A connection that uses nothing may acquire
  * all that is free.
  *
  * <p>Large acquisitions, which would starve or be starved by the others, have a second budget of the same size. It
- * always admits one.
+ * admits one of any size that the heap budget has room for.
  */
 public final class ByteBudget {
-    /** One connection's usage of a budget. */
+    /** One connection's usage of a budget, and the principal to which it also counts. */
     public static final class Share {
-        private final AtomicLong usedBytes = new AtomicLong();
+        private final AtomicLong usedBytes;
+        private final AtomicLong largeBytes;
+        private final String principal;
 
-        private final AtomicLong largeBytes = new AtomicLong();
+        public Share() {
+            this(new AtomicLong(), new AtomicLong(), FairShares.NOBODY);
+        }
+
+        private Share(AtomicLong usedBytes, AtomicLong largeBytes, String principal) {
+            this.usedBytes = usedBytes;
+            this.largeBytes = largeBytes;
+            this.principal = principal;
+        }
+
+        /** Returns the same connection's usage for this principal's requests. Release through the same instance. */
+        Share of(String name) {
+            return name.equals(principal) ? this : new Share(usedBytes, largeBytes, name);
+        }
 
         public long usedBytes() {
             return usedBytes.get() + largeBytes.get();
@@ -35,59 +53,74 @@ public final class ByteBudget {
     /** The largest batch with the rest of its decoded request. */
     private static final long MAX_LARGE_BYTES = 100 << 20;
 
-    private final long limitBytes;
-    private final long reservedBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final long maxBytes;
+    private final boolean reservesForEmptyShares;
+    private final HeapAccount account;
+    private final HeapAccount largeAccount;
+    private final FairShares principals = new FairShares();
+    private final FairShares largePrincipals = new FairShares();
     private final AtomicLong largeBytes = new AtomicLong();
     private final LongAdder rejections = new LongAdder();
     private volatile boolean shortage;
 
-    private ByteBudget(long limitBytes, long reservedBytes) {
-        this.limitBytes = limitBytes;
-        this.reservedBytes = reservedBytes;
+    private ByteBudget(long maxBytes, boolean reservesForEmptyShares, HeapAccount account, HeapAccount largeAccount) {
+        this.maxBytes = maxBytes;
+        this.reservesForEmptyShares = reservesForEmptyShares;
+        this.account = account;
+        this.largeAccount = largeAccount;
     }
 
-    /** Creates a budget for allocations that are all small relative to the limit. */
-    public static ByteBudget forSmallAllocations(long limitBytes) {
-        return new ByteBudget(limitBytes, 0);
+    /**
+     * Creates a budget for allocations that are all small relative to the limit.
+     *
+     * @param account for this budget alone
+     * @param large may be shared with other budgets
+     */
+    public static ByteBudget forSmallAllocations(HeapAccount account, HeapAccount large) {
+        return new ByteBudget(account.maxBytes(), false, account, large);
     }
 
     /**
      * Creates a budget that reserves a sixth for empty shares, so that small allocations cannot starve a large one.
      */
-    public static ByteBudget forLargeAllocations(long limitBytes) {
-        return new ByteBudget(limitBytes, limitBytes / LOW_WATERMARK_DIVISOR);
+    public static ByteBudget forLargeAllocations(long maxBytes, HeapAccount account, HeapAccount large) {
+        return new ByteBudget(maxBytes, true, account, large);
     }
 
-    /** Returns false, acquiring nothing, if the limit or the connection's fair share would be exceeded. */
+    /** Returns false, acquiring nothing, if the limit or a fair share would be exceeded. */
     public boolean tryAcquire(Share share, long bytes) {
         if (isLarge(bytes)) {
             return tryAcquireLarge(share, bytes);
         }
+        long limitBytes = limitBytes();
+        long freeBytes = limitBytes - account.usedBytes();
         // Check before adding, so that a hopeless attempt cannot make concurrent ones fail.
-        if (hasCapacity(usedBytes.get(), share.usedBytes.get(), bytes)) {
-            long used = usedBytes.addAndGet(bytes);
+        if (hasCapacity(limitBytes, freeBytes - bytes, share.usedBytes.get(), bytes)
+                && principals.admits(share.principal, bytes, freeBytes)) {
+            account.add(bytes);
+            principals.add(share.principal, bytes);
             long own = share.usedBytes.addAndGet(bytes);
-            if (hasCapacity(used - bytes, own - bytes, bytes)) {
+            if (hasCapacity(limitBytes, limitBytes - account.usedBytes(), own - bytes, bytes)) {
                 return true;
             }
             release(share, bytes);
         }
-        if (limitBytes - usedBytes.get() - bytes < limitBytes / LOW_WATERMARK_DIVISOR) {
+        if (freeBytes - bytes < limitBytes / LOW_WATERMARK_DIVISOR
+                || !principals.admits(share.principal, bytes, freeBytes)) {
             shortage = true;
         }
         rejections.increment();
         return false;
     }
 
-    private boolean hasCapacity(long used, long own, long more) {
-        long left = limitBytes - used - more;
+    private boolean hasCapacity(long limitBytes, long left, long own, long more) {
+        long reservedBytes = reservesForEmptyShares ? limitBytes / LOW_WATERMARK_DIVISOR : 0;
         return left >= 0 && (own == 0 || (own + more <= left && left >= reservedBytes));
     }
 
     /** The largest acquisition that does not count as large. */
     public long maxRegularBytes() {
-        return Math.clamp(limitBytes / 5 * 2, MIN_LARGE_BYTES, MAX_REGULAR_BYTES);
+        return Math.clamp(maxBytes / 5 * 2, MIN_LARGE_BYTES, MAX_REGULAR_BYTES);
     }
 
     public boolean isLarge(long bytes) {
@@ -96,13 +129,17 @@ public final class ByteBudget {
 
     private synchronized boolean tryAcquireLarge(Share share, long bytes) {
         long used = largeBytes.get();
-        if (used + bytes > limitBytes && (used > 0 || bytes > MAX_LARGE_BYTES)) {
+        boolean exceeds = used + bytes > maxBytes && (used > 0 || bytes > MAX_LARGE_BYTES);
+        if (exceeds
+                || !largePrincipals.admits(share.principal, bytes, maxBytes - used)
+                || !largeAccount.tryAdd(bytes)) {
             shortage = true;
             rejections.increment();
             return false;
         }
         largeBytes.addAndGet(bytes);
         share.largeBytes.addAndGet(bytes);
+        largePrincipals.add(share.principal, bytes);
         return true;
     }
 
@@ -116,32 +153,53 @@ public final class ByteBudget {
         if (ofLarge > 0) {
             largeBytes.addAndGet(-ofLarge);
             share.largeBytes.addAndGet(-ofLarge);
+            largeAccount.add(-ofLarge);
+            largePrincipals.add(share.principal, -ofLarge);
         }
         long bytes = totalBytes - ofLarge;
-        usedBytes.addAndGet(-bytes);
+        account.add(-bytes);
+        principals.add(share.principal, -bytes);
         share.usedBytes.addAndGet(-bytes);
     }
 
     public long usedBytes() {
-        return usedBytes.get() + largeBytes.get();
+        return account.usedBytes() + largeBytes.get();
     }
 
     /** Whether a client that keeps its memory could block others. One large acquisition can block the next. */
     public boolean isScarce() {
-        return largeBytes.get() > 0 || usedBytes.get() > limitBytes / 3;
+        return largeBytes.get() > 0 || account.usedBytes() > limitBytes() / 3;
     }
 
     /** Whether the bytes fit without touching the last {@code keptBytes}. If not, that counts as a shortage. */
     boolean fitsBefore(long keptBytes, long bytes) {
-        boolean fits = isLarge(bytes) || limitBytes - usedBytes.get() - bytes >= keptBytes;
+        boolean fits = isLarge(bytes) || limitBytes() - account.usedBytes() - bytes >= keptBytes;
         if (!fits) {
             shortage = true;
         }
         return fits;
     }
 
+    boolean isWithinFairShare(Share share) {
+        return principals.admits(share.principal, 0, limitBytes() - account.usedBytes());
+    }
+
+    /** Makes what a request holds already count to another principal. */
+    void transfer(Share from, Share to, long totalBytes, long ofLarge) {
+        principals.add(from.principal, ofLarge - totalBytes);
+        principals.add(to.principal, totalBytes - ofLarge);
+        largePrincipals.add(from.principal, -ofLarge);
+        largePrincipals.add(to.principal, ofLarge);
+    }
+
+    /** The limit while the heap is not short. */
+    long maxBytes() {
+        return maxBytes;
+    }
+
+    /** The limit at present. */
     public long limitBytes() {
-        return limitBytes;
+        return Math.min(maxBytes, account.limitBytes());
     }
 
     /** Returns and clears whether an acquisition failed because memory was low. For a single polling thread. */
@@ -152,6 +210,7 @@ public final class ByteBudget {
     }
 
     LimitUsage usage(Limit limit) {
+        long limitBytes = limitBytes();
         return new LimitUsage(limit, Math.min(limitBytes, usedBytes()), limitBytes, rejections.sum());
     }
 }

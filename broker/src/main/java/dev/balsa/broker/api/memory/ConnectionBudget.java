@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
@@ -11,6 +12,8 @@ import java.util.function.IntSupplier;
  */
 public final class ConnectionBudget {
     private static final int GUARANTEED_GRPC = 16;
+    /** Of an idle gRPC or Kafka connection. HTTP has its own row in the heap budget. */
+    private static final int HEAP_BYTES = 10 << 10;
 
     public enum Protocol {
         GRPC,
@@ -18,18 +21,21 @@ public final class ConnectionBudget {
     }
 
     private final IntSupplier max;
+    private final HeapAccount heap;
     private final Rejections rejections = new Rejections();
     private int open;
     private int openGrpc;
 
-    public ConnectionBudget(IntSupplier max) {
+    public ConnectionBudget(IntSupplier max, HeapAccount heap) {
+        this.heap = heap;
         this.max = max;
     }
 
     /** Returns whether the connection is admitted. The caller must then {@link #release} it when it closes. */
     public synchronized boolean tryAcquire(Protocol protocol) {
         int limit = max();
-        if (open >= limit && (protocol != Protocol.GRPC || openGrpc >= Math.min(limit, GUARANTEED_GRPC))) {
+        boolean isFull = open >= limit || (protocol != Protocol.HTTP && heap.freeBytes() < HEAP_BYTES);
+        if (isFull && (protocol != Protocol.GRPC || openGrpc >= Math.min(limit, GUARANTEED_GRPC))) {
             rejections.count(Limit.CONNECTIONS);
             return false;
         }
@@ -43,6 +49,7 @@ public final class ConnectionBudget {
 
     private void add(Protocol protocol, int count) {
         open += count;
+        heap.add(protocol == Protocol.HTTP ? 0 : (long) count * HEAP_BYTES);
         openGrpc += protocol == Protocol.GRPC ? count : 0;
     }
 
@@ -51,6 +58,7 @@ public final class ConnectionBudget {
     }
 
     public synchronized LimitUsage usage() {
-        return rejections.usage(Limit.CONNECTIONS, open, max());
+        return rejections.usage(
+                Limit.CONNECTIONS, open, Math.min(max(), open + Math.max(0, heap.freeBytes()) / HEAP_BYTES));
     }
 }

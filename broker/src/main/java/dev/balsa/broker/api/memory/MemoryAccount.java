@@ -1,5 +1,10 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
+import dev.balsa.common.error.ErrorReason;
+
 /** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
 public final class MemoryAccount implements AutoCloseable {
     /** Calls that wait leave a part of the request budget to the others, however many of them there are. */
@@ -24,6 +29,9 @@ public final class MemoryAccount implements AutoCloseable {
 
     private final ClientMemory memory;
     private final ClientMemory.Shares shares;
+    private volatile ClientMemory.Shares charged;
+    private String principal = FairShares.NOBODY;
+    private long listingBytes;
     private long responseBytes;
     private long requestBytes;
     // The parts of both that are large acquisitions.
@@ -36,6 +44,59 @@ public final class MemoryAccount implements AutoCloseable {
     public MemoryAccount(ClientMemory memory, ClientMemory.Shares shares) {
         this.memory = memory;
         this.shares = shares;
+        this.charged = shares;
+    }
+
+    /** Makes the account's memory count to this principal's fair shares too, as soon as the client is known. */
+    public synchronized void setPrincipal(String name) {
+        if (name.equals(principal)) {
+            return;
+        }
+        var next = new ClientMemory.Shares(
+                shares.produce().of(name),
+                shares.responses().of(name),
+                shares.requests().of(name));
+        memory.requests().transfer(charged.requests(), next.requests(), requestBytes, largeRequestBytes);
+        memory.responses().transfer(charged.responses(), next.responses(), responseBytes, largeResponseBytes);
+        memory.listings().add(principal, -listingBytes);
+        memory.listings().add(name, listingBytes);
+        charged = next;
+        principal = name;
+    }
+
+    /** Whether the principal may keep what it holds of the request budget. */
+    public boolean isWithinFairShare() {
+        return memory.requests().isWithinFairShare(charged.requests());
+    }
+
+    /**
+     * Reserves memory for what the request loads or builds beyond its own size, until its response is encoded.
+     *
+     * @throws FailureException {@code THROTTLED} if the budget is exhausted or the account is closed, or {@code
+     *     LIMIT_EXCEEDED} if the request alone exceeds the budget
+     */
+    public synchronized void reserveListing(long bytes) throws FailureException {
+        if (closed) {
+            throw Failure.of(ErrorReason.THROTTLED, "the request has ended").toException();
+        }
+        memory.listings().acquire(principal, listingBytes, bytes);
+        listingBytes += bytes;
+    }
+
+    /** Raises the memory from {@link #reserveListing} to a total, if it is lower. */
+    public synchronized void growListingTo(long totalBytes) throws FailureException {
+        if (totalBytes > listingBytes) {
+            reserveListing(totalBytes - listingBytes);
+        }
+    }
+
+    /** Releases up to this much of the memory from {@link #reserveListing}. */
+    public synchronized void releaseListing(long bytes) {
+        long released = Math.min(bytes, listingBytes);
+        if (released > 0) {
+            memory.listings().add(principal, -released);
+            listingBytes -= released;
+        }
     }
 
     /** Identifies the connection. */
@@ -45,12 +106,12 @@ public final class MemoryAccount implements AutoCloseable {
 
     /** Batches outlive a cancelled request, so the produce path charges this share directly. */
     public ByteBudget.Share produceShare() {
-        return shares.produce();
+        return charged.produce();
     }
 
     /** Reserves memory for fetched records. Returns false if the budget is exhausted or the account is closed. */
     public synchronized boolean reserveResponse(long bytes) {
-        boolean reserved = !closed && memory.responses().tryAcquire(shares.responses(), bytes);
+        boolean reserved = !closed && memory.responses().tryAcquire(charged.responses(), bytes);
         responseBytes += reserved ? bytes : 0;
         largeResponseBytes += reserved && memory.responses().isLarge(bytes) ? bytes : 0;
         return reserved;
@@ -74,7 +135,7 @@ public final class MemoryAccount implements AutoCloseable {
     }
 
     public synchronized void releaseResponses() {
-        memory.responses().release(shares.responses(), responseBytes, largeResponseBytes);
+        memory.responses().release(charged.responses(), responseBytes, largeResponseBytes);
         largeResponseBytes = 0;
         responseBytes = 0;
     }
@@ -88,7 +149,7 @@ public final class MemoryAccount implements AutoCloseable {
     public synchronized boolean reserve(long bytes) {
         boolean reserved = !closed
                 && priority.admits(memory.requests(), bytes)
-                && memory.requests().tryAcquire(shares.requests(), bytes);
+                && memory.requests().tryAcquire(charged.requests(), bytes);
         requestBytes += reserved ? bytes : 0;
         largeRequestBytes += reserved && memory.requests().isLarge(bytes) ? bytes : 0;
         return reserved;
@@ -98,7 +159,7 @@ public final class MemoryAccount implements AutoCloseable {
     public synchronized void release(long bytes) {
         if (!closed) {
             long largeBytes = memory.requests().isLarge(bytes) ? Math.min(bytes, largeRequestBytes) : 0;
-            memory.requests().release(shares.requests(), bytes, largeBytes);
+            memory.requests().release(charged.requests(), bytes, largeBytes);
             largeRequestBytes -= largeBytes;
             requestBytes -= bytes;
         }
@@ -119,6 +180,7 @@ public final class MemoryAccount implements AutoCloseable {
     @Override
     public synchronized void close() {
         releaseResponses();
+        releaseListing(listingBytes);
         release(requestBytes);
         closed = true;
         onClose.run();

@@ -51,6 +51,8 @@ public final class QueueAdminApi {
     private static final long DESCRIBE_TIMEOUT_MS = 5_000;
 
     private static final int MAX_RESET_PARTITIONS = 100_000;
+    /** The query for one partition of a queue, and its result. */
+    private static final int PARTITION_BYTES = 512;
 
     /** The entry that a reset appends to a partition. */
     private static final long RESET_BYTES = 80;
@@ -159,8 +161,10 @@ public final class QueueAdminApi {
                 ? StartOffsets.allPartitions(topic)
                 : request.getPartitionsList().stream().distinct().toList();
         StateQuota.of(quotas, context).meter().charge(request.getValidateOnly() ? 0 : RESET_BYTES * numbers.size());
-        return startOffsets
-                .find(topic, numbers, request, context.timeoutNanos() / 2)
+        return Futures.attempt(() -> {
+                    context.memory().reserveListing((long) PARTITION_BYTES * numbers.size());
+                    return startOffsets.find(topic, numbers, request, context.timeoutNanos() / 2);
+                })
                 .thenComposeAsync(
                         offsets -> {
                             SortedMap<Integer, QueueReset> results = new TreeMap<>();
@@ -291,6 +295,14 @@ public final class QueueAdminApi {
 
     private CompletableFuture<List<Queue>> withCounts(
             RequestContext context, MetadataImage image, List<QueueImage> queues, boolean isDetailed) {
+        long count = queues.stream()
+                .mapToLong(queue -> image.topicOf(queue).partitions().size())
+                .sum();
+        try {
+            context.memory().reserveListing(PARTITION_BYTES * count);
+        } catch (FailureException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         List<QueuePartitions.Target> targets = queues.stream()
                 .flatMap(queue -> image.topicOf(queue).partitions().stream()
                         .map(partition ->

@@ -2,6 +2,7 @@ package dev.balsa.broker.api.queue;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.security.access.Principal;
@@ -25,7 +26,6 @@ public final class ShareSessions {
     /** Clients use one. */
     static final int MAX_PER_CONNECTION = 64;
 
-    private static final int BUDGETS_PER_HEAP = 32;
     private static final int SESSION_BYTES = 1_024;
     private static final int PARTITION_BYTES = 256;
 
@@ -38,18 +38,17 @@ public final class ShareSessions {
 
     private record Cached(ShareSession session, Connection owner, int nextEpoch, long sizeBytes) {}
 
-    private final long limitBytes;
+    private final HeapAccount account;
     private final Map<Key, Cached> sessions = new HashMap<>();
-    private long usedBytes;
     private long rejections;
 
-    /** @param heapBytes the broker's heap; new sessions may fill 1/32 of it, and established ones grow to 1/16 */
-    public ShareSessions(long heapBytes) {
-        this.limitBytes = heapBytes / BUDGETS_PER_HEAP;
+    /** @param account new sessions may fill half of it, and established ones the rest */
+    public ShareSessions(HeapAccount account) {
+        this.account = account;
     }
 
     public synchronized LimitUsage usage() {
-        return new LimitUsage(Limit.SHARE_SESSIONS, usedBytes, limitBytes, rejections);
+        return new LimitUsage(Limit.SHARE_SESSIONS, account.usedBytes(), account.limitBytes() / 2, rejections);
     }
 
     /** Applies a request to its session. A failure changes nothing. */
@@ -86,7 +85,7 @@ public final class ShareSessions {
         if (connection.keys.size() >= MAX_PER_CONNECTION && !connection.keys.contains(key)) {
             throw reject("this connection already has " + MAX_PER_CONNECTION + " share sessions");
         }
-        if (cached == null && usedBytes >= limitBytes) {
+        if (cached == null && account.usedBytes() >= account.limitBytes() / 2) {
             throw reject("this broker has no memory for another share session");
         }
         Cached previous = cached == null
@@ -101,13 +100,13 @@ public final class ShareSessions {
     private ShareSession.Turn update(Key key, Cached previous, Connection owner, ShareFetchApi.Request request)
             throws FailureException {
         ShareSession session = previous.session();
-        long otherBytes = usedBytes - previous.sizeBytes();
-        if (otherBytes + sizeBytes(session.sizeWith(request.added())) > 2 * limitBytes) {
+        long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
+        if (growthBytes > 0 && growthBytes > account.freeBytes()) {
             throw reject("this broker has no memory for further partitions of share sessions");
         }
         ShareSession.Turn turn = session.begin(request);
         long sizeBytes = sizeBytes(session.sizeWith(List.of()));
-        usedBytes = otherBytes + sizeBytes;
+        account.add(sizeBytes - previous.sizeBytes());
         int nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
         sessions.put(key, new Cached(session, owner, nextEpoch, sizeBytes));
         return turn;
@@ -132,7 +131,7 @@ public final class ShareSessions {
     private ShareSession remove(Key key) {
         Cached removed = Objects.requireNonNull(sessions.remove(key));
         removed.owner().keys.remove(key);
-        usedBytes -= removed.sizeBytes();
+        account.add(-removed.sizeBytes());
         return removed.session();
     }
 }

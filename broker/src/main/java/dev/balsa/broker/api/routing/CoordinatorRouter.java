@@ -12,6 +12,7 @@ import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -141,5 +142,11 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
 
     private <T> CompletableFuture<T> noCoordinator() {
         return Futures.failed(Failures.noLeader("the " + subject + " has no coordinator at the moment"));
+    }
+
+    /** Measures this broker's replica of a partition. Returns 0 if it has none. */
+    public final long countLocal(int partition, ToLongFunction<C> count) {
+        C coordinator = coordinators.find(partition);
+        return coordinator == null ? 0 : count.applyAsLong(coordinator);
     }
 }

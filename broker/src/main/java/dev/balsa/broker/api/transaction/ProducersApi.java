@@ -32,6 +32,8 @@ public final class ProducersApi {
     /** The most producers without an open transaction that one description has. */
     public static final int MAX_IDLE_PRODUCERS = 1_000;
 
+    private static final int PRODUCER_BYTES = 128;
+
     private final PartitionRouter router;
     private final Replicas replicas;
     private final MetadataSource metadata;
@@ -71,7 +73,15 @@ public final class ProducersApi {
             PartitionReplica local = request.getAllowFollower() ? replicas.find(partition) : null;
             PartitionReplica replica = local == null ? router.localLeader(partition) : local;
             return replica.listProducers(maxIdle, request.getAllowFollower())
-                    .thenApplyAsync(ProducersApi::response, executor);
+                    .thenComposeAsync(
+                            listed -> Futures.of(() -> {
+                                context.memory()
+                                        .reserveListing((long) PRODUCER_BYTES
+                                                * (listed.open().size()
+                                                        + listed.states().size()));
+                                return response(listed);
+                            }),
+                            executor);
         });
     }
 

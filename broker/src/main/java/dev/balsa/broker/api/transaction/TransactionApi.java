@@ -9,6 +9,7 @@ import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
@@ -51,6 +52,10 @@ import java.util.function.Predicate;
  */
 public final class TransactionApi {
     private static final int PAGE_SIZE = 2_000;
+    /** A transaction in a listing. */
+    private static final int LISTED_BYTES = 256;
+    /** A partition in the description of a transaction. */
+    private static final int PARTITION_BYTES = 128;
     /** Ids in these states are always in the heap. */
     private static final Set<TransactionState> UNFINISHED = Set.of(
             TransactionState.TRANSACTION_STATE_ONGOING,
@@ -200,8 +205,14 @@ public final class TransactionApi {
             long deadlineNanos = deadlineNanos(context);
             return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
                     .thenComposeAsync(
-                            state -> Futures.of(() -> TransactionDescriptions.full(
-                                    state.existing(transactionalId), router.brokerId(), metadata.image(), access)),
+                            state -> Futures.of(() -> {
+                                TransactionDescription found = TransactionDescriptions.full(
+                                        state.existing(transactionalId), router.brokerId(), metadata.image(), access);
+                                context.memory()
+                                        .reserveListing((long) PARTITION_BYTES
+                                                * (found.getPartitionsCount() + found.getAwaitingMarkersCount()));
+                                return found;
+                            }),
                             executor);
         });
     }
@@ -223,6 +234,12 @@ public final class TransactionApi {
         List<Integer> local = router.localPartitions();
         int partitions = localOnly ? local.size() : router.partitions();
         List<CompletableFuture<ListTransactionsResponse>> pages = new ArrayList<>();
+        long listed = localOnly ? 0 : (long) PAGE_SIZE * router.remoteLeaders().size();
+        for (int partition : local) {
+            listed += Math.min(PAGE_SIZE, router.countLocal(partition, TransactionCoordinator::idCount));
+        }
+        long pagesBytes = LISTED_BYTES * listed;
+        context.memory().reserveListing(pagesBytes);
         for (int partition : local) {
             pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
                     .thenApplyAsync(state -> page(access, partition, state, query, filter), executor));
@@ -232,6 +249,7 @@ public final class TransactionApi {
         }
         pages.replaceAll(page -> page.exceptionally(_ -> ListTransactionsResponse.getDefaultInstance()));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
+            context.memory().releaseListing(pagesBytes);
             int missing = partitions - page.getCoveredPartitionsCount();
             return missing <= 0
                     ? CompletableFuture.completedFuture(localOnly ? page : filtered(page, filter))

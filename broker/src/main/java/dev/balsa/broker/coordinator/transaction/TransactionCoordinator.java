@@ -55,7 +55,7 @@ public final class TransactionCoordinator extends Coordinator {
             StoredTransactions store,
             Consumer<TransactionalId.Outcome> onEnded,
             Rejections rejections) {
-        super(partition, group, dependencies.leadership());
+        super(partition, group, dependencies.leadership(), store);
         this.onEnded = onEnded;
         this.rejections = rejections;
         this.dependencies = dependencies;
@@ -70,6 +70,21 @@ public final class TransactionCoordinator extends Coordinator {
                         dependencies.targetAssignments().apply(group.id()),
                         dependencies.fatal()));
         deadlines.observe(runtime.state(), dependencies.clock().nanos());
+    }
+
+    /** The transactional ids of this replica, which may be stale. */
+    public long idCount() {
+        return runtime.state().ids().sizes().count();
+    }
+
+    @Override
+    public long idleBytes() {
+        return runtime.state().ids().sizes().idleBytes();
+    }
+
+    @Override
+    public long activeBytes() {
+        return runtime.state().ids().sizes().activeBytes();
     }
 
     @Override

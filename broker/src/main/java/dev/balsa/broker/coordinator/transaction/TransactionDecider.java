@@ -138,7 +138,9 @@ final class TransactionDecider {
         if (state.ids().sizes().count() >= settings.maxIds()) {
             throw TransactionErrors.tooManyIds();
         }
-        if (state.ids().sizes().idleBytes() >= settings.maxStateBytes() + settings.cacheBytes()) {
+        if (state.ids().sizes().idleBytes()
+                >= (settings.isHeapShort().getAsBoolean() ? settings.maxStateBytes() / 4 : settings.maxStateBytes())
+                        + settings.cacheBytes()) {
             throw TransactionErrors.awaitingCheckpoint();
         }
     }
@@ -194,7 +196,8 @@ final class TransactionDecider {
         if (id.markers().size() >= maxPending) {
             throw TransactionErrors.awaitingMarkers(id.name());
         }
-        if (state.ids().sizes().activeBytes() >= settings.maxStateBytes()) {
+        if (state.ids().sizes().activeBytes() >= settings.maxStateBytes()
+                || settings.isHeapShort().getAsBoolean()) {
             throw TransactionErrors.full();
         }
         return id.begin(nowMs);

@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * Limits of a transaction coordinator.
  *
@@ -8,9 +10,15 @@ package dev.balsa.broker.coordinator.transaction;
  * @param maxStateBytes the heap for the unfinished transactions of one partition of the transactions topic
  * @param maxIds the transactional ids of one partition
  * @param cacheBytes the heap for the idle ids of one partition
+ * @param isHeapShort whether the broker's heap budget has nothing left for the transactions of all its partitions
  */
 public record TransactionSettings(
-        int maxTimeoutMs, long idExpirationMs, long maxStateBytes, long maxIds, long cacheBytes) {
+        int maxTimeoutMs,
+        long idExpirationMs,
+        long maxStateBytes,
+        long maxIds,
+        long cacheBytes,
+        BooleanSupplier isHeapShort) {
     /** Per transactional id, including ended transactions whose markers are pending. */
     public static final int MAX_PARTICIPANTS = 10_000;
 

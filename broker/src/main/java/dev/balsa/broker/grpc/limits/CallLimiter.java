@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -84,7 +85,8 @@ public final class CallLimiter implements ServerInterceptor {
     }
 
     public static Failure throttled(String reason) {
-        return Failure.of(
+        return Limit.REQUEST_MEMORY
+                .failure(
                         ErrorReason.THROTTLED, reason + "; nothing was done, retry shortly with fewer concurrent calls")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);
     }

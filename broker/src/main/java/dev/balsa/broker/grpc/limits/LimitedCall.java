@@ -62,6 +62,7 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
             tracer.setStalled(true);
         }
         super.sendMessage(response);
+        tracer.memory().releaseListing(Long.MAX_VALUE);
     }
 
     @Override

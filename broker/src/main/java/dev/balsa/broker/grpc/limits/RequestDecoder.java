@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.broker.peer.protocol.CallPrincipal;
 import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -110,6 +111,12 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         boolean chargesResponse = method.getType() == MethodDescriptor.MethodType.UNARY
                 && !RETURNING_RECORDS.contains(method.getFullMethodName());
         LimitedCall<Q, R> call = new LimitedCall<>(unparsed, method, tracer, chargesResponse);
+        // The call was charged before its client had logged in.
+        tracer.memory().setPrincipal(CallPrincipal.current().name());
+        if (!tracer.memory().isWithinFairShare()) {
+            call.fail(CallLimiter.throttled("this principal has too many open calls at this broker"));
+            return new ServerCall.Listener<>() {};
+        }
         return new Requests(call, handler.startCall(call, headers), tracer);
     }
 

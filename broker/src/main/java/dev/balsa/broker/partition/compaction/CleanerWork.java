@@ -92,7 +92,12 @@ final class CleanerWork {
                 || (!prefix.files().isEmpty() && prefix.files().getFirst().nextOffset() <= startOffset);
         return isDue
                 ? new CleaningPass.Goal(
-                        startOffset, boundaryOffset, endOffset, horizon, settings.memoryBytes(), limits())
+                        startOffset,
+                        boundaryOffset,
+                        endOffset,
+                        horizon,
+                        (int) Math.min(settings.memoryBytes(), settings.heap().limitBytes()),
+                        limits())
                 : null;
     }
 

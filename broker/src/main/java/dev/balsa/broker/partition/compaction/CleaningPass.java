@@ -113,6 +113,10 @@ final class CleaningPass implements AutoCloseable {
         return phase == Phase.DONE;
     }
 
+    long heapBytes() {
+        return dirty.heapBytes();
+    }
+
     long readBytes() {
         return readBytes;
     }

@@ -63,6 +63,10 @@ final class DirtyRange {
         this.keys = new KeyMap(hash, offsets, memoryBytes - offsets / 4);
     }
 
+    long heapBytes() {
+        return keys.heapBytes() + (obsolete.size() + tombstones.size()) / Byte.SIZE;
+    }
+
     /** Exclusive. Final once {@link #add} has seen every batch below it. */
     long endOffset() {
         return endOffset;

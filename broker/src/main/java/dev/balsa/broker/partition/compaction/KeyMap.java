@@ -30,6 +30,10 @@ final class KeyMap {
         this.table = new long[2 * slots];
     }
 
+    long heapBytes() {
+        return (long) slots * SLOT_BYTES;
+    }
+
     boolean isEmpty() {
         return size == 0;
     }

@@ -293,6 +293,7 @@ public final class LogCleaner implements AutoCloseable {
             long readBefore = cleaning.readBytes();
             long writtenBefore = cleaning.writtenBytes();
             cleaning.step();
+            settings.heap().set(cleaning.heapBytes());
             long read = cleaning.readBytes() - readBefore;
             long written = cleaning.writtenBytes() - writtenBefore;
             scheduler.onStep(BackgroundTask.COMPACTION, stepStartNanos, read + written, isBehind);
@@ -317,6 +318,7 @@ public final class LogCleaner implements AutoCloseable {
         void end() {
             isEnded = true;
             pass = null;
+            settings.heap().set(0);
             release(work, cleaning::close);
         }
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.log.io.ObjectStoreException;
@@ -26,7 +27,6 @@ public final class RemoteCache {
 
     static final int MAX_READ_AHEAD = 32;
 
-    private static final int CACHES_PER_HEAP = 16;
     private static final long MAX_BYTES = 1 << 30;
     private static final int MAX_DOWNLOADS = 2 * MAX_READ_AHEAD;
     private static final int MAX_QUEUED = 1_000;
@@ -49,7 +49,7 @@ public final class RemoteCache {
     /** @param key determines the value and its type */
     record Download<T extends Value>(Object key, long sizeBytes, ObjectStorage.Task<T> task) {}
 
-    private static final class Slot {
+    private final class Slot {
         private final Download<?> download;
         private final CompletableFuture<Value> value = new CompletableFuture<>();
         private @Nullable Stage stage;
@@ -68,11 +68,13 @@ public final class RemoteCache {
             if (stage != null) {
                 stage.slots.remove(this);
                 stage.bytes -= sizeBytes;
+                account.add(queued.equals(stage) ? 0 : -sizeBytes);
             }
             stage = next;
             if (next != null) {
                 next.slots.add(this);
                 next.bytes += sizeBytes;
+                account.add(queued.equals(next) ? 0 : sizeBytes);
             }
         }
     }
@@ -84,7 +86,7 @@ public final class RemoteCache {
     }
 
     private final ObjectStorage objects;
-    private final long capacityBytes;
+    private final HeapAccount account;
     private final MonotonicClock clock;
     private final ObjLongConsumer<Runnable> timer;
     private final Map<Object, Slot> slots = new HashMap<>();
@@ -99,12 +101,12 @@ public final class RemoteCache {
     private boolean isExpiryScheduled;
 
     /**
-     * @param heapBytes the broker's heap, of which the cache takes up to 1/16
      * @param timer runs a task later, after so many nanoseconds
      */
-    public RemoteCache(ObjectStorage objects, long heapBytes, MonotonicClock clock, ObjLongConsumer<Runnable> timer) {
+    public RemoteCache(
+            ObjectStorage objects, HeapAccount account, MonotonicClock clock, ObjLongConsumer<Runnable> timer) {
         this.objects = objects;
-        this.capacityBytes = Math.min(MAX_BYTES, heapBytes / CACHES_PER_HEAP);
+        this.account = account;
         this.clock = clock;
         this.timer = timer;
     }
@@ -165,7 +167,7 @@ public final class RemoteCache {
             expireReservations();
             if (!queued.slots.isEmpty()
                     || downloading.slots.size() >= MAX_READ_AHEAD
-                    || downloading.bytes + reserved.bytes + download.sizeBytes() > capacityBytes / 2) {
+                    || downloading.bytes + reserved.bytes + download.sizeBytes() > capacityBytes() / 2) {
                 return null;
             }
             slot = enqueue(download);
@@ -194,6 +196,10 @@ public final class RemoteCache {
         return due.thenCompose(_ -> value.isDone()
                 ? value
                 : CompletableFuture.failedFuture(unavailable("the object store is slow or does not respond")));
+    }
+
+    private long capacityBytes() {
+        return Math.min(MAX_BYTES, account.limitBytes());
     }
 
     synchronized long sizeBytes() {
@@ -249,7 +255,7 @@ public final class RemoteCache {
         expireReservations();
         Slot admitted = null;
         if (!queued.slots.isEmpty() && downloading.slots.size() < MAX_DOWNLOADS) {
-            if (downloading.bytes + reserved.bytes + indexes.bytes < capacityBytes) {
+            if (downloading.bytes + reserved.bytes + indexes.bytes < capacityBytes()) {
                 admitted = queued.slots.getFirst();
                 admitted.moveTo(downloading);
             } else if (!isExpiryScheduled) {
@@ -258,7 +264,7 @@ public final class RemoteCache {
             }
         }
         // Taking from the larger stage keeps a fast reader from flushing the blocks of slow ones.
-        while (sizeBytes() > capacityBytes && unread.bytes + consumed.bytes > 0) {
+        while (sizeBytes() > capacityBytes() && unread.bytes + consumed.bytes > 0) {
             remove((consumed.bytes >= unread.bytes ? consumed : unread).slots.getFirst());
         }
         return admitted;
@@ -277,7 +283,7 @@ public final class RemoteCache {
             Slot slot = reserved.slots.getFirst();
             slot.moveTo(slot.isIndex ? indexes : unread);
         }
-        while (indexes.bytes > capacityBytes / 4) {
+        while (indexes.bytes > capacityBytes() / 4) {
             remove(indexes.slots.getFirst());
         }
     }

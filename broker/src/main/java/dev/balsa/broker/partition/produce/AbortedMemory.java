@@ -1,13 +1,13 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.common.error.ErrorReason;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The broker-wide budget for aborted transactions, which a replica must remember for as long as it has their records.
@@ -22,21 +22,24 @@ public final class AbortedMemory {
     private static final int GUARANTEED_DIVISOR = 1 << 14;
 
     private final long limitBytes;
-    private final AtomicLong totalBytes = new AtomicLong();
+    private final HeapAccount account;
     /** The replicas that use over half of what one partition may. */
     private final Set<Share> large = ConcurrentHashMap.newKeySet();
 
     private final Rejections rejections = new Rejections();
 
-    public AbortedMemory(long limitBytes) {
-        this.limitBytes = limitBytes;
+    public AbortedMemory(HeapAccount account) {
+        this.account = account;
+        this.limitBytes = account.maxBytes();
     }
 
     /** Reports a single partition's use in proportion to its own limit, if that is nearer than the broker's. */
     public LimitUsage limit() {
         long largest = large.stream().mapToLong(share -> share.bytes).max().orElse(0);
+        long presentLimitBytes = account.limitBytes();
+        long partitionUse = (long) ((double) largest * PARTITION_DIVISOR / limitBytes * presentLimitBytes);
         return rejections.usage(
-                Limit.ABORTED_TRANSACTIONS, Math.max(totalBytes.get(), largest * PARTITION_DIVISOR), limitBytes);
+                Limit.ABORTED_TRANSACTIONS, Math.max(account.usedBytes(), partitionUse), presentLimitBytes);
     }
 
     /** The part of the budget that one replica uses. Event loop only. */
@@ -45,7 +48,7 @@ public final class AbortedMemory {
 
         public void set(long newBytes) {
             if (newBytes != bytes) {
-                totalBytes.addAndGet(newBytes - bytes);
+                account.add(newBytes - bytes);
                 bytes = newBytes;
                 if (newBytes > limitBytes / PARTITION_DIVISOR / 2) {
                     large.add(this);
@@ -66,7 +69,7 @@ public final class AbortedMemory {
 
         boolean isExhausted() {
             return bytes >= limitBytes / PARTITION_DIVISOR
-                    || (bytes > limitBytes / GUARANTEED_DIVISOR && totalBytes.get() >= limitBytes);
+                    || (bytes > limitBytes / GUARANTEED_DIVISOR && account.isExhausted());
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
-import java.util.concurrent.atomic.AtomicLong;
+import dev.balsa.broker.limit.HeapAccount;
 
 /**
  * The broker-wide budget for uncommitted batches, which stay in memory even after their requests time out. Thread-safe.
@@ -15,16 +15,18 @@ public final class UncommittedBytes {
     /** The default budget holds two batches of any size, and has room for others beside them. */
     private static final long MAX_CHARGED_BYTES = 24 << 20;
 
-    private final long limitBytes;
-    private final AtomicLong bytes = new AtomicLong();
+    private final HeapAccount account;
 
-    public UncommittedBytes(long limitBytes) {
-        this.limitBytes = limitBytes;
+    public UncommittedBytes(HeapAccount account) {
+        this.account = account;
     }
 
     /** Approximate: concurrent event loops may exceed the limit by one proposal each. */
     public boolean hasCapacity(long ownBytes, long moreBytes) {
-        long remaining = limitBytes - bytes.get() - charged(moreBytes);
+        long usedBytes = account.usedBytes();
+        // The batches that wait are in the heap already, and must not keep the first of them from leaving it.
+        long limitBytes = usedBytes == 0 ? account.maxBytes() : account.limitBytes();
+        long remaining = limitBytes - usedBytes - charged(moreBytes);
         return remaining >= 0
                 && (ownBytes == 0 || (ownBytes + moreBytes <= remaining && remaining >= limitBytes / RESERVE_DIVISOR));
     }
@@ -35,6 +37,6 @@ public final class UncommittedBytes {
     }
 
     void add(long delta) {
-        bytes.addAndGet(delta);
+        account.add(delta);
     }
 }

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ProducerBudget {
     private static final long RETRY_MS = 50;
 
-    private final long cacheBytes;
-    private final long maxResidentBytes;
+    private volatile long cacheBytes;
+    private volatile long maxResidentBytes;
     private final long maxRows;
     private final AtomicLong residentBytes = new AtomicLong();
     private final AtomicLong rows = new AtomicLong();
@@ -27,9 +27,22 @@ public final class ProducerBudget {
 
     /** @param unsavedBytes the heap beyond the cache for rows that cannot be evicted yet */
     public ProducerBudget(long cacheBytes, long unsavedBytes, long maxRows) {
+        this.maxRows = maxRows;
+        setLimits(cacheBytes, unsavedBytes);
+    }
+
+    public void setLimits(long cacheBytes, long unsavedBytes) {
         this.cacheBytes = cacheBytes;
         this.maxResidentBytes = cacheBytes + unsavedBytes;
-        this.maxRows = maxRows;
+    }
+
+    public long residentBytes() {
+        return residentBytes.get();
+    }
+
+    /** The part of {@link #residentBytes} that the cache has room for. */
+    public long cachedBytes() {
+        return Math.min(residentBytes.get(), cacheBytes);
     }
 
     public boolean isOverCache() {

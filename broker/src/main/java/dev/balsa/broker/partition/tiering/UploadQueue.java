@@ -1,11 +1,11 @@
 package dev.balsa.broker.partition.tiering;
 
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The resources that a broker's tiered partitions share. Leaders take turns at the object store, one segment at a time,
@@ -13,34 +13,36 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class UploadQueue {
     private static final int CONCURRENT_TURNS = 2;
-    private static final int HEAP_DIVISOR = 16;
     private static final int SEGMENT_HEAP_BYTES = 100;
 
     private final ObjectStorage objects;
-    private final long maxSegments;
-    private final AtomicLong segments = new AtomicLong();
+    private final HeapAccount segments;
 
     /** At most one per replica. */
     private final Queue<Runnable> waiting = new ArrayDeque<>();
 
     private int running;
 
-    public UploadQueue(ObjectStorage objects, long heapBytes) {
+    public UploadQueue(ObjectStorage objects, HeapAccount segments) {
         this.objects = objects;
-        this.maxSegments = heapBytes / HEAP_DIVISOR / SEGMENT_HEAP_BYTES;
+        this.segments = segments;
     }
 
     /** The remote segments that this broker's replicas list. Its leaders upload none beyond the limit. */
     public LimitUsage limit() {
-        return new LimitUsage(Limit.REMOTE_SEGMENTS, segments.get(), maxSegments, 0);
+        return new LimitUsage(
+                Limit.REMOTE_SEGMENTS,
+                segments.usedBytes() / SEGMENT_HEAP_BYTES,
+                segments.limitBytes() / SEGMENT_HEAP_BYTES,
+                0);
     }
 
     boolean isExhausted() {
-        return segments.get() >= maxSegments;
+        return segments.freeBytes() < SEGMENT_HEAP_BYTES;
     }
 
     void addSegments(int difference) {
-        segments.addAndGet(difference);
+        segments.add((long) difference * SEGMENT_HEAP_BYTES);
     }
 
     ObjectStorage objects() {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class CachedState<S, V> extends StoredState<S> {
     private final StateStore store;
     private final RaftGroupId group;
-    private final long cacheBytes;
+    private volatile long cacheBytes;
     /** Changes whenever the rows stop being those of the tables that were read so far. */
     private final AtomicLong generation = new AtomicLong();
 
@@ -40,12 +40,22 @@ public abstract class CachedState<S, V> extends StoredState<S> {
         this.cacheBytes = cacheBytes;
     }
 
+    /** Changes the heap for idle values, from the next checkpoint on. */
+    public final void limitCache(long bytes) {
+        cacheBytes = bytes;
+    }
+
     protected abstract CachedTable<V> table(S state);
 
     protected abstract S withTable(S state, CachedTable<V> table);
 
     /** Reads one value from its rows. */
     protected abstract @Nullable V readValue(StateRows rows, String name) throws IOException;
+
+    /** As {@link CachedTable.Storage#getSummary}. */
+    protected @Nullable V readSummary(StateRows rows, String name) throws IOException {
+        return readValue(rows, name);
+    }
 
     /** As {@link CachedTable.Storage#namesAfter}. */
     protected abstract List<String> readNames(StateRows rows, String after, int limit) throws IOException;
@@ -104,8 +114,17 @@ public abstract class CachedState<S, V> extends StoredState<S> {
 
         @Override
         public @Nullable V get(String name) {
+            return read(name, /* isSummary= */ false);
+        }
+
+        @Override
+        public @Nullable V getSummary(String name) {
+            return read(name, /* isSummary= */ true);
+        }
+
+        private @Nullable V read(String name, boolean isSummary) {
             try {
-                V value = readValue(store, name);
+                V value = isSummary ? readSummary(store, name) : readValue(store, name);
                 requireValid();
                 return value;
             } catch (IOException e) {

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
@@ -33,6 +34,11 @@ public final class CachedTable<V> {
     public interface Storage<V> {
         @Nullable
         V get(String name);
+
+        /** Like {@link #get}, but may leave out the bulk of the value. */
+        default @Nullable V getSummary(String name) {
+            return get(name);
+        }
 
         /** Returns the first {@code limit} names that follow this one in {@link #NAME_ORDER}. */
         List<String> namesAfter(String name, int limit);
@@ -98,6 +104,13 @@ public final class CachedTable<V> {
         return slot == null ? getEvicted(name) : slot.value();
     }
 
+    /** Like {@link #get}, but an evicted value may lack its bulk, which is much faster to read. */
+    public @Nullable V getSummary(String name) {
+        return slots.containsKey(name) || storage == null || sizes.evicted() == 0
+                ? getResident(name)
+                : storage.getSummary(name);
+    }
+
     private @Nullable V getEvicted(String name) {
         return storage == null || sizes.evicted() == 0 ? null : storage.get(name);
     }
@@ -122,9 +135,15 @@ public final class CachedTable<V> {
 
     /** Returns all values whose names follow this one, in order. They are read page by page. Not for event loops. */
     public Iterable<V> valuesAfter(String name) {
+        return valuesAfter(name, this::get);
+    }
+
+    /** @param lookup returns null to skip a name */
+    public Iterable<V> valuesAfter(String name, Function<String, @Nullable V> lookup) {
         return () -> Stream.iterate(namesAfter(name), names -> !names.isEmpty(), names -> namesAfter(names.getLast()))
                 .flatMap(List::stream)
-                .<V>mapMulti((each, values) -> Optional.ofNullable(get(each)).ifPresent(values))
+                .<V>mapMulti((each, values) ->
+                        Optional.ofNullable(lookup.apply(each)).ifPresent(values))
                 .iterator();
     }
 

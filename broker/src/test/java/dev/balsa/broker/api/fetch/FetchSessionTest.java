@@ -15,6 +15,7 @@ import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -58,7 +59,10 @@ class FetchSessionTest implements LeaderLookup {
     private final List<FakeGroup> groups = new ArrayList<>(List.of(world.group));
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private final FetchSessions sessions = new FetchSessions(
-            HEAP_BYTES, new AtomicInteger()::incrementAndGet, world.clock, (task, _) -> timers.add(task));
+            HeapAccount.fixed(HEAP_BYTES / 32),
+            new AtomicInteger()::incrementAndGet,
+            world.clock,
+            (task, _) -> timers.add(task));
     private final FetchApi api = new FetchApi(
             new PartitionRouter(1, this, world.replicas, RequestObserver.NONE),
             world.clock,

@@ -10,6 +10,7 @@ import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
@@ -33,7 +34,7 @@ class TimeLookupsTest implements LeaderLookup {
             OpenAccess.control(),
             OpenAccess.quotas(),
             Interception.NONE,
-            new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
+            new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}));
     private final TestContext greedy = new TestContext();
 
     @BeforeEach

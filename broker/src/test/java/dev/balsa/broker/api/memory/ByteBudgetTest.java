@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.HeapAccount;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ByteBudgetTest {
-    private final ByteBudget budget = ByteBudget.forSmallAllocations(1_000);
+    private final ByteBudget budget =
+            ByteBudget.forSmallAllocations(HeapAccount.fixed(1_000), HeapAccount.fixed(Long.MAX_VALUE));
 
     private static int acquireAll(ByteBudget budget, ByteBudget.Share share) {
         int acquired = 0;
@@ -56,7 +58,8 @@ class ByteBudgetTest {
 
     @Test
     void smallAllocationsDoNotStarveALargeOne() {
-        ByteBudget large = ByteBudget.forLargeAllocations(1_200);
+        ByteBudget large =
+                ByteBudget.forLargeAllocations(1_200, HeapAccount.fixed(1_200), HeapAccount.fixed(Long.MAX_VALUE));
         for (int i = 0; i < 5; i++) {
             acquireAll(large, new ByteBudget.Share());
         }

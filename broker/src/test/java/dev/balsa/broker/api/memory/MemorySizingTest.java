@@ -2,6 +2,7 @@ package dev.balsa.broker.api.memory;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.limit.HeapBudget;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -15,7 +16,7 @@ class MemorySizingTest {
         "8192, 1024, 512, 256"
     })
     void budgetsFollowTheHeapAndTheDirectMemory(long heapMib, long directMib, long produceMib, long fetchMib) {
-        ClientMemory memory = ClientMemory.forMemory(heapMib << 20, directMib << 20);
+        ClientMemory memory = ClientMemory.forMemory(new HeapBudget(heapMib << 20), directMib << 20);
         assertEquals(produceMib << 20, memory.produce().limitBytes());
         assertEquals(fetchMib << 20, memory.responses().limitBytes());
     }

@@ -10,6 +10,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
 import dev.balsa.broker.api.queue.ShareSessions.Connection;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.partition.queue.ShareAck;
@@ -28,7 +29,7 @@ class ShareSessionsTest {
     private static final Partition FIRST = new Partition(TOPIC, 0);
     private static final ShareFetchApi.Bounds BOUNDS = new ShareFetchApi.Bounds(1, 1, /* maxWaitMs= */ 500, false);
 
-    private final ShareSessions sessions = new ShareSessions(/* heapBytes= */ 32 << 20);
+    private final ShareSessions sessions = new ShareSessions(HeapAccount.fixed(2 << 20));
     private final Connection connection = new Connection();
 
     private static ShareFetchApi.Request request(String member, int epoch, int partitions) {

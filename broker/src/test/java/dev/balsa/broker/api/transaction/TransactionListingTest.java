@@ -120,7 +120,8 @@ class TransactionListingTest {
         var coordinators = new TransactionCoordinators(
                 host,
                 new TransactionDependencies(
-                        new TransactionSettings(10_000, 60_000, 1 << 20, Long.MAX_VALUE, TestState.CACHE_BYTES),
+                        new TransactionSettings(
+                                10_000, 60_000, 1 << 20, Long.MAX_VALUE, TestState.CACHE_BYTES, () -> false),
                         _ -> false,
                         _ -> List.of(),
                         group -> new StoredTransactions(store, TestState.snapshots(), group, TestState.CACHE_BYTES),

@@ -387,7 +387,12 @@ class TransactionCoordinatorTest {
                     host,
                     new TransactionDependencies(
                             new TransactionSettings(
-                                    TIMEOUT_MS, EXPIRATION_MS, 1 << 20, Long.MAX_VALUE, TestState.CACHE_BYTES),
+                                    TIMEOUT_MS,
+                                    EXPIRATION_MS,
+                                    1 << 20,
+                                    Long.MAX_VALUE,
+                                    TestState.CACHE_BYTES,
+                                    () -> false),
                             _ -> false,
                             deliveries -> deliveries.stream()
                                     .map(TransactionCoordinatorTest.this::send)

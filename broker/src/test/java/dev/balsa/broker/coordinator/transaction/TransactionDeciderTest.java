@@ -33,7 +33,7 @@ class TransactionDeciderTest {
     private static final WriteRequestId FIRST = new WriteRequestId(1, "a");
 
     private TransactionSettings settings =
-            new TransactionSettings(100_000, 1_000, 1 << 30, Long.MAX_VALUE, TestState.CACHE_BYTES);
+            new TransactionSettings(100_000, 1_000, 1 << 30, Long.MAX_VALUE, TestState.CACHE_BYTES, () -> false);
     private TransactionsState state = TransactionsState.EMPTY;
     private long nextProducerId = 1;
 
@@ -251,7 +251,7 @@ class TransactionDeciderTest {
                 () -> register(producer, LongStream.rangeClosed(1, 10_001).toArray()));
 
         settings = new TransactionSettings(
-                100_000, 1_000, /* maxStateBytes= */ 600, /* maxIds= */ 2, /* cacheBytes= */ 9_999);
+                100_000, 1_000, /* maxStateBytes= */ 600, /* maxIds= */ 2, /* cacheBytes= */ 9_999, () -> false);
         decide(new TransactionRequest.Init("other", 0, ""));
         assertFails(ErrorReason.LIMIT_EXCEEDED, () -> decide(new TransactionRequest.Init("third", 0, "")));
         register(producer, 1, 2, 3, 4);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -150,7 +151,8 @@ final class SteppedCluster implements ObjectStorage {
                             new ReadPools(
                                     worker,
                                     worker,
-                                    new RemoteCache(SteppedCluster.this, 1 << 30, clock, this::schedule)),
+                                    new RemoteCache(
+                                            SteppedCluster.this, HeapAccount.fixed(64 << 20), clock, this::schedule)),
                             _ -> new NoReassignment(),
                             _ -> ReplicaFixture.DEFAULT_POLICY,
                             new RetentionDependencies(
@@ -161,7 +163,7 @@ final class SteppedCluster implements ObjectStorage {
                                     () -> CompletableFuture.completedFuture(true),
                                     RareBranches.NONE),
                             cleaner(),
-                            new UploadQueue(SteppedCluster.this, 1 << 30),
+                            new UploadQueue(SteppedCluster.this, HeapAccount.fixed(64 << 20)),
                             QueueDependencies.none(),
                             RareBranches.NONE),
                     ReplicaFixture.budgets());
@@ -196,7 +198,7 @@ final class SteppedCluster implements ObjectStorage {
                 }
             };
             LogCleaner cleaner = new LogCleaner(
-                    new CleanerSettings(1 << 16, 1 << 20, 0),
+                    new CleanerSettings(HeapAccount.fixed(1 << 30), 1 << 16, 1 << 20, 0),
                     thread,
                     logs.scheduler(),
                     clock,

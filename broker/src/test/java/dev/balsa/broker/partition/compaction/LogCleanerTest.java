@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ManualClock;
@@ -44,7 +45,13 @@ class LogCleanerTest {
     private final List<String> fatalErrors = new ArrayList<>();
     private final BackgroundScheduler scheduler = new BackgroundScheduler(clock);
     private final LogCleaner cleaner = new LogCleaner(
-            new CleanerSettings(1 << 16, MIB, 0), thread, scheduler, clock, clock, () -> 1, fatalErrors::add);
+            new CleanerSettings(HeapAccount.fixed(1 << 30), 1 << 16, MIB, 0),
+            thread,
+            scheduler,
+            clock,
+            clock,
+            () -> 1,
+            fatalErrors::add);
     private final Replica replica = new Replica(1);
     private final PrefixStore files = replica.log.compacted();
 

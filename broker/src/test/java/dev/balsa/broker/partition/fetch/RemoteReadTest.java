@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -57,7 +58,7 @@ class RemoteReadTest {
     private final MemoryObjectStore store = objects.store;
     private final UUID topicId = fixture.replica.topicId();
     private final List<RemoteSegment> segments = new ArrayList<>();
-    private RemoteCache cache = new RemoteCache(objects, 1 << 30, fixture.clock, objects::schedule);
+    private RemoteCache cache = new RemoteCache(objects, HeapAccount.fixed(64 << 20), fixture.clock, objects::schedule);
     private RemoteReader reader = newReader();
     private int gets;
 
@@ -90,7 +91,7 @@ class RemoteReadTest {
     @Test
     void moreReadersThanBlocksInTheCacheTakeTurns() throws Exception {
         upload(batches(60, 600_000), MIB);
-        cache = new RemoteCache(objects, 64 * MIB, fixture.clock, objects::schedule);
+        cache = new RemoteCache(objects, HeapAccount.fixed(4 * MIB), fixture.clock, objects::schedule);
         List<RemoteReader> readers = Stream.generate(this::newReader).limit(20).toList();
         int[] progress = new int[readers.size()];
         for (int step = 0; step < 20; step++) {
@@ -113,7 +114,7 @@ class RemoteReadTest {
     @Test
     void anIndexOutlastsTheWaitForItsBlock() throws Exception {
         upload(batches(24, 600_000), 3 * MIB / 2);
-        cache = new RemoteCache(objects, 16 * MIB, fixture.clock, objects::schedule);
+        cache = new RemoteCache(objects, HeapAccount.fixed(MIB), fixture.clock, objects::schedule);
         reader = newReader();
         List<RemoteSegment> waiting = new ArrayList<>(segments);
 
@@ -136,7 +137,7 @@ class RemoteReadTest {
     @Test
     void anAbandonedBatchLargerThanTheCacheMakesRoom() throws Exception {
         upload(batches(3, 3 * MIB), 16 * MIB);
-        cache = new RemoteCache(objects, 16 * MIB, fixture.clock, objects::schedule);
+        cache = new RemoteCache(objects, HeapAccount.fixed(MIB), fixture.clock, objects::schedule);
         reader = newReader();
         for (int i = 0; i < 2; i++) {
             assertNotNull(reader.read(segments, 3, request(2), MIB).download());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -42,7 +43,7 @@ class ProducerEvictionTest {
                 PartitionSettings.DEFAULT,
                 states,
                 stored,
-                PartitionBudgets.of(1 << 20, /* producerCacheBytes= */ 0, maxRows));
+                PartitionBudgets.of(new HeapBudget(1 << 20), /* producerCacheBytes= */ 0, maxRows));
     }
 
     private ReplicaFixture filledLeader(long maxRows) {

@@ -81,6 +81,16 @@ public final class GroupReader {
                         new RowCursor(rows, Family.META, key(GroupRows.OFFSETS, name)));
     }
 
+    /** Reads an evicted group, which has no members, as if it had no offsets either. */
+    public @Nullable Group readWithoutOffsets(String name) throws IOException {
+        byte[] value = rows.get(Family.META, key(GroupRows.GROUPS, name));
+        try {
+            return value == null ? null : group(name, StoredGroup.parseFrom(value));
+        } catch (GroupFormatException e) {
+            throw unreadable(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Returns the first names after this one. Keys are ordered by the length of the name, so each length is read. */
     public List<String> namesAfter(String after, int limit) throws IOException {
         SortedSet<String> names = new TreeSet<>(CachedTable.NAME_ORDER);

@@ -10,6 +10,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,15 +115,33 @@ public final class DecisionRound {
      * @throws FailureException if the request is rejected; the round is unchanged
      */
     public Result add(GroupRequest request) throws FailureException {
+        return add(request, FairShares.NOBODY);
+    }
+
+    /** @param principal is charged for the group, if no other one is */
+    public Result add(GroupRequest request, String principal) throws FailureException {
         if (hasStaleMembers) {
             throw GroupErrors.failure(
                     ErrorReason.THROTTLED, "the coordinator is resetting its groups after a forced recovery; retry");
         }
-        state = state.withResident(request.group());
-        GroupType.check(state, request, catalog);
-        Decision decision = decide(request);
-        quota.check(state, request.group(), decision.records(), nowMs);
+        quota.checkLoad(state, request.group());
+        // A group that is loaded but not changed would stay in the heap until some later checkpoint.
+        GroupsState before = state;
+        Decision decision;
+        try {
+            state = state.withResident(request.group());
+            GroupType.check(state, request, catalog);
+            decision = decide(request);
+            quota.check(state, request.group(), principal, decision.records(), nowMs);
+        } catch (FailureException e) {
+            state = before;
+            throw e;
+        }
+        if (decision.records().isEmpty()) {
+            state = before;
+        }
         apply(request, decision);
+        quota.attribute(state, request.group(), principal);
         return new Result(!decision.records().isEmpty(), decision.partFailures());
     }
 

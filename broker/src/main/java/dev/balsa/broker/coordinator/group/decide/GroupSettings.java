@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * Limits and defaults of consumer groups.
  *
@@ -9,6 +11,7 @@ package dev.balsa.broker.coordinator.group.decide;
  * @param maxStateBytes the heap for the active groups of one partition of the group topic
  * @param maxStoredBytes the size of all groups of one partition, by {@code Group.sizeBytes}
  * @param cacheBytes the heap for the groups without members of one partition
+ * @param isHeapShort whether the broker's heap budget has nothing left for the groups of all its partitions
  */
 public record GroupSettings(
         int minSessionTimeoutMs,
@@ -20,7 +23,8 @@ public record GroupSettings(
         int maxMembers,
         long maxStateBytes,
         long maxStoredBytes,
-        long cacheBytes) {
+        long cacheBytes,
+        BooleanSupplier isHeapShort) {
     public static final int MAX_OFFSETS_PER_COMMIT = 10_000;
     public static final int MAX_METADATA_BYTES = 4_096;
     /** A commit must fit into one log entry. */
@@ -45,5 +49,6 @@ public record GroupSettings(
             /* maxMembers= */ 2_000,
             /* maxStateBytes= */ 16L << 20,
             /* maxStoredBytes= */ 256L << 20,
-            /* cacheBytes= */ 2L << 20);
+            /* cacheBytes= */ 2L << 20,
+            /* isHeapShort= */ () -> false);
 }

@@ -10,8 +10,10 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,11 @@ public final class GroupsQuota {
 
     private final GroupSettings settings;
     private final long limitBytes;
+    /** For each group with members, the first principal with credentials that has used it under this leader. */
+    private final Map<String, String> owners = new HashMap<>();
+
+    private FairShares principals = new FairShares();
+    private long largestIdleBytes;
     private long grownBytes;
     private long measuredAtMs;
     private volatile long usedBytes;
@@ -72,7 +79,8 @@ public final class GroupsQuota {
     }
 
     /** @throws FailureException {@code GROUP_FULL} if the records enlarge a state that is over a limit */
-    void check(GroupsState state, String group, List<GroupRecord> records, long nowMs) throws FailureException {
+    void check(GroupsState state, String group, String principal, List<GroupRecord> records, long nowMs)
+            throws FailureException {
         if (growth(state, records) == 0) {
             return;
         }
@@ -82,8 +90,9 @@ public final class GroupsQuota {
                     .failure(ErrorReason.GROUP_FULL, "this group's coordinator has no room for more groups or offsets")
                     .toException();
         }
+        String owner = owners.getOrDefault(group, principal);
         if (grownBytes >= limitBytes / MEASUREMENTS_PER_LIMIT
-                || (usedBytes >= limitBytes && nowMs - measuredAtMs >= FULL_RECHECK_MS)) {
+                || ((usedBytes >= limitBytes || isOverShare(owner)) && nowMs - measuredAtMs >= FULL_RECHECK_MS)) {
             measure(state, nowMs);
         }
         if (usedBytes >= limitBytes) {
@@ -94,14 +103,68 @@ public final class GroupsQuota {
                                     + " bytes of memory")
                     .toException();
         }
-        if (state.group(group) == null && state.groups().sizes().idleBytes() >= limitBytes + settings.cacheBytes()) {
-            throw GroupErrors.failure(
-                    ErrorReason.THROTTLED, "new groups arrive faster than the coordinator saves them; retry shortly");
+        if (isOverShare(owner)) {
+            throw Limit.GROUP_MEMORY
+                    .failure(
+                            ErrorReason.GROUP_FULL,
+                            "the groups of this principal use their fair share of the coordinator's memory")
+                    .toException();
+        }
+        // Not GROUP_FULL, which ends a Kafka consumer: the requests that fill the heap may finish at any moment.
+        if (settings.isHeapShort().getAsBoolean()) {
+            throw Limit.GROUP_MEMORY
+                    .failure(ErrorReason.THROTTLED, "the heap of this group's coordinator is in use")
+                    .toException();
         }
     }
 
+    /** @throws FailureException {@code THROTTLED} if the group is not in the heap, and too many await their eviction */
+    void checkLoad(GroupsState state, String group) throws FailureException {
+        long unsavedBytes = state.groups().sizes().idleBytes() - settings.cacheBytes() - largestIdleBytes;
+        if (unsavedBytes >= limitBytes / 4
+                && (unsavedBytes >= limitBytes || settings.isHeapShort().getAsBoolean())
+                && !group.isEmpty()
+                && state.groups().getResident(group) == null) {
+            throw Limit.GROUP_MEMORY
+                    .failure(ErrorReason.THROTTLED, "groups arrive faster than the coordinator saves them")
+                    .toException();
+        }
+    }
+
+    /** Charges a group with members to the principal, unless it is charged to one already. */
+    void attribute(GroupsState state, String name, String principal) {
+        Group group =
+                principal.equals(FairShares.NOBODY) ? null : state.groups().getResident(name);
+        if (group != null && !group.members().isEmpty()) {
+            owners.putIfAbsent(name, principal);
+        }
+    }
+
+    private boolean isOverShare(String principal) {
+        return !principals.admits(principal, 0, limitBytes - usedBytes);
+    }
+
     private void measure(GroupsState state, long nowMs) {
-        usedBytes = sizeBytes(state);
+        largestIdleBytes = 0;
+        principals = new FairShares();
+        Map<String, String> earlierOwners = Map.copyOf(owners);
+        owners.clear();
+        long bytes = pendingBytes(state);
+        for (Group group : state.groups().resident()) {
+            if (group.members().isEmpty()) {
+                largestIdleBytes = Math.max(largestIdleBytes, group.sizeBytes());
+                continue;
+            }
+            long groupBytes = sizeBytes(group);
+            bytes += groupBytes;
+            String owner = earlierOwners.get(group.name());
+            if (owner != null) {
+                owners.put(group.name(), owner);
+                principals.add(owner, groupBytes);
+            }
+        }
+        // A group is read as a whole, so one that exceeds the cache counts even without members.
+        usedBytes = bytes + (largestIdleBytes > settings.cacheBytes() ? largestIdleBytes : 0);
         grownBytes = 0;
         measuredAtMs = nowMs;
     }
@@ -197,7 +260,16 @@ public final class GroupsQuota {
         return Math.max(MIN_OPAQUE_BYTES, bytes);
     }
 
-    private long sizeBytes(GroupsState state) {
+    /** Measures the groups with members, and the pending offsets. */
+    public static long activeBytes(GroupsState state) {
+        long bytes = pendingBytes(state);
+        for (Group group : state.groups().resident()) {
+            bytes += group.members().isEmpty() ? 0 : sizeBytes(group);
+        }
+        return bytes;
+    }
+
+    private static long pendingBytes(GroupsState state) {
         long bytes = 0;
         for (Map<PartitionKey, List<Pending>> group : state.pending().byGroup().values()) {
             bytes += GROUP_BYTES;
@@ -207,27 +279,25 @@ public final class GroupsQuota {
                 }
             }
         }
-        long largestIdleBytes = 0;
-        bytes += state.groups().sizes().activeBytes();
-        for (Group group : state.groups().resident()) {
-            if (group.members().isEmpty()) {
-                largestIdleBytes = Math.max(largestIdleBytes, group.sizeBytes());
-            }
-            for (Map.Entry<String, Member> named : group.members().entrySet()) {
-                Member member = named.getValue();
-                int partitions = member.assigned().size()
-                        + member.revoking().size()
-                        + member.awaited().size();
-                bytes += sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
-                ClassicMember classic = member.classic();
-                if (classic != null) {
-                    bytes += sizeBytes(classic.protocols())
-                            + opaqueBytes(classic.assignment().size());
-                }
+        return bytes;
+    }
+
+    /** Measures a group with its members. */
+    public static long sizeBytes(Group group) {
+        long bytes = group.sizeBytes();
+        for (Map.Entry<String, Member> named : group.members().entrySet()) {
+            Member member = named.getValue();
+            int partitions = member.assigned().size()
+                    + member.revoking().size()
+                    + member.awaited().size();
+            bytes += sizeBytes(member.profile()) + ENTRY_BYTES * partitions;
+            ClassicMember classic = member.classic();
+            if (classic != null) {
+                bytes += sizeBytes(classic.protocols())
+                        + opaqueBytes(classic.assignment().size());
             }
         }
-        // A group is read as a whole, so one that exceeds the cache counts even without members.
-        return bytes + (largestIdleBytes > settings.cacheBytes() ? largestIdleBytes : 0);
+        return bytes;
     }
 
     private static long sizeBytes(CommittedOffset offset) {

@@ -12,6 +12,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
@@ -127,8 +128,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 }
                 command.checkNotFenced();
                 order.check(command);
-                DecisionRound.Result result =
-                        round.add(incremental.resolve(offeredIds.resolve(command.request()), round.state()));
+                DecisionRound.Result result = round.add(
+                        incremental.resolve(offeredIds.resolve(command.request()), round.state()), command.principal());
                 order.onAccepted(command, round.state());
                 return committed -> respond(command, result, committed);
             }
@@ -267,7 +268,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private void submit(List<? extends GroupRequest> requests) {
         List<CoordinatorRequest> commands = new ArrayList<>();
         for (GroupRequest request : requests) {
-            CoordinatorRequest command = new CoordinatorRequest(request, -1, 0, 0, Request.NO_DEADLINE);
+            CoordinatorRequest command =
+                    new CoordinatorRequest(request, FairShares.NOBODY, -1, 0, 0, Request.NO_DEADLINE);
             var _ = command.reply().whenComplete((_, error) -> {
                 pendingInternal--;
                 // The other internal requests are periodic and need no retry.

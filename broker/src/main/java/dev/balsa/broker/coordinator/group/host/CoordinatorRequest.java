@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Request;
 import java.util.List;
 import java.util.Objects;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** A consumer group request that awaits its response. */
 final class CoordinatorRequest extends Request<CoordinatorReply> {
     private final GroupRequest request;
+    private final String principal;
     private final int sequence;
     private final long maxWaitNanos;
     private final TransactionFence.@Nullable Watch watch;
@@ -21,9 +23,16 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
      * @param sequence orders the requests of one member; negative if unknown
      * @param maxWaitNanos how long a heartbeat may long-poll for an assignment change
      */
-    CoordinatorRequest(GroupRequest request, int sequence, int sizeBytes, long maxWaitNanos, long deadlineNanos) {
+    CoordinatorRequest(
+            GroupRequest request,
+            String principal,
+            int sequence,
+            int sizeBytes,
+            long maxWaitNanos,
+            long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
+        this.principal = principal;
         this.sequence = sequence;
         this.maxWaitNanos = maxWaitNanos;
         this.watch = null;
@@ -33,6 +42,7 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
             GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
+        this.principal = FairShares.NOBODY;
         this.sequence = -1;
         this.maxWaitNanos = 0;
         this.watch = watch;
@@ -47,6 +57,10 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
 
     GroupRequest request() {
         return request;
+    }
+
+    String principal() {
+        return principal;
     }
 
     int sequence() {

@@ -6,6 +6,7 @@ import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
 import dev.balsa.broker.coordinator.group.codec.GroupRecordBatch;
 import dev.balsa.broker.coordinator.group.codec.OffsetExporter;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
@@ -14,11 +15,13 @@ import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
@@ -40,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupCoordinator extends Coordinator implements TransactionParticipant {
     private static final int READ_BYTES = 64;
+    private static final long MEASUREMENT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MARKER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MAX_MARKER_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final StateMachineRuntime.Options OPTIONS = new StateMachineRuntime.Options(
@@ -62,6 +66,12 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     private final TransactionFence fence;
 
     private final Rejections rejections;
+    // The last result of activeBytes, and when it was measured.
+    private long activeBytes;
+    private CachedTable.@Nullable Sizes measuredSizes;
+    private long measuredTimeMs;
+    private long measuredNanos;
+
     /** Written on the event loop. */
     private volatile @Nullable ActiveCoordinator active;
 
@@ -71,7 +81,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
             CoordinatorDependencies dependencies,
             StoredGroups store,
             Rejections rejections) {
-        super(partition, group, dependencies.leadership());
+        super(partition, group, dependencies.leadership(), store);
         this.dependencies = dependencies;
         this.rejections = rejections;
         this.fence = new TransactionFence(dependencies.branches());
@@ -93,6 +103,27 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
         return runtime.state();
     }
 
+    @Override
+    public long idleBytes() {
+        return state().groups().sizes().idleBytes();
+    }
+
+    /** May be half a second old, since measuring visits every member. */
+    @Override
+    public long activeBytes() {
+        GroupsState state = state();
+        long nowNanos = dependencies.clock().nanos();
+        boolean hasChanged =
+                state.lastTimeMs() != measuredTimeMs || !state.groups().sizes().equals(measuredSizes);
+        if (hasChanged && (measuredSizes == null || nowNanos - measuredNanos >= MEASUREMENT_INTERVAL_NANOS)) {
+            activeBytes = GroupsQuota.activeBytes(state);
+            measuredSizes = state.groups().sizes();
+            measuredTimeMs = state.lastTimeMs();
+            measuredNanos = nowNanos;
+        }
+        return activeBytes;
+    }
+
     /** The heap that counts toward the limit. Only a leader measures it. */
     long usedBytes() {
         ActiveCoordinator leader = active;
@@ -108,18 +139,19 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
      */
     public CompletableFuture<CoordinatorReply> submit(
             GroupRequest request, int sizeBytes, int maxWaitMs, long deadlineNanos) {
-        return submit(request, -1, sizeBytes, maxWaitMs, deadlineNanos);
+        return submit(request, FairShares.NOBODY, -1, sizeBytes, maxWaitMs, deadlineNanos);
     }
 
     /**
      * Submits a member's request. A join or leave fails with {@code THROTTLED} if a later request has overtaken it.
      *
+     * @param principal is charged for the group, if no other one is
      * @param sequence grows with each request of the member, modulo 2^31; negative if unknown
      */
     public CompletableFuture<CoordinatorReply> submit(
-            GroupRequest request, int sequence, int sizeBytes, int maxWaitMs, long deadlineNanos) {
+            GroupRequest request, String principal, int sequence, int sizeBytes, int maxWaitMs, long deadlineNanos) {
         CoordinatorRequest pending = new CoordinatorRequest(
-                request, sequence, sizeBytes, TimeUnit.MILLISECONDS.toNanos(maxWaitMs), deadlineNanos);
+                request, principal, sequence, sizeBytes, TimeUnit.MILLISECONDS.toNanos(maxWaitMs), deadlineNanos);
         pending.countRejection(rejections);
         runtime.submit(pending);
         return pending.reply();

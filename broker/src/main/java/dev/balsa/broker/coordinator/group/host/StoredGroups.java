@@ -54,6 +54,11 @@ public final class StoredGroups extends CachedState<GroupsState, Group> {
     }
 
     @Override
+    protected @Nullable Group readSummary(StateRows rows, String name) throws IOException {
+        return new GroupReader(rows, prefix).readWithoutOffsets(name);
+    }
+
+    @Override
     protected List<String> readNames(StateRows rows, String after, int limit) throws IOException {
         return new GroupReader(rows, prefix).namesAfter(after, limit);
     }

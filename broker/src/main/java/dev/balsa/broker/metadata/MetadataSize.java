@@ -1,0 +1,41 @@
+package dev.balsa.broker.metadata;
+
+import java.util.Map;
+
+/** Estimates the heap that a metadata image takes on every node, with its indexes and its copies during a change. */
+public final class MetadataSize {
+    /** Includes the partition's entry in the leadership table. */
+    public static final int PARTITION_BYTES = 1 << 10;
+
+    private static final int TOPIC_BYTES = 256;
+    private static final int QUEUE_BYTES = 1 << 10;
+    private static final int SECURITY_ENTRY_BYTES = 512;
+    private static final int OPTION_BYTES = 128;
+
+    private MetadataSize() {}
+
+    /** Visits every topic, ACL, user and quota. */
+    public static long of(MetadataImage image) {
+        long bytes = (long) PARTITION_BYTES * image.partitions().size()
+                + (long) QUEUE_BYTES * image.queues().all().size();
+        for (TopicImage topic : image.topics().values()) {
+            bytes += TOPIC_BYTES + of(topic.configs());
+        }
+        for (MetadataRecord.ConfigsChanged scope : image.dynamicConfigs().values()) {
+            bytes += TOPIC_BYTES + of(scope.configs());
+        }
+        for (String key : image.security().entries().keySet()) {
+            // The key repeats the entry's names.
+            bytes += SECURITY_ENTRY_BYTES + 2L * key.length();
+        }
+        return bytes;
+    }
+
+    private static long of(Map<String, String> options) {
+        long bytes = 0;
+        for (String value : options.values()) {
+            bytes += OPTION_BYTES + value.length();
+        }
+        return bytes;
+    }
+}
