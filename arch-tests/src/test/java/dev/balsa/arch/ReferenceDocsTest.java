@@ -10,6 +10,9 @@ import dev.balsa.broker.config.KafkaOption;
 import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.http.metrics.Metric;
+import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.HeapBudget;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.config.SecurityOptions;
@@ -85,6 +88,32 @@ class ReferenceDocsTest {
                         option.type().range(),
                         option.doc()))
                 .collect(Collectors.joining("", OPTION_HEADER, ""));
+    }
+
+    @Test
+    void heapTableIsCurrent() throws IOException {
+        var standard = new HeapBudget(1L << 30);
+        var small = new HeapBudget(256L << 20);
+        StringBuilder table =
+                new StringBuilder(header("Row", "Holds", "Kind", "MiB with 1 GiB of heap", "With 256 MiB"));
+        for (HeapUse use : HeapUse.values()) {
+            table.append(row(
+                    code(use.id()),
+                    use.description(),
+                    use.kind().name().toLowerCase(Locale.ROOT),
+                    range(standard.account(use)),
+                    range(small.account(use))));
+        }
+        table.append(row("**Total**", "", "", mebibytes(standard.totalBytes()), mebibytes(small.totalBytes())));
+        check(SourceTree.ROOT.resolve("docs/reference/limits.md"), "heap", table);
+    }
+
+    private static String range(HeapAccount account) {
+        return mebibytes(account.guaranteedBytes()) + " to " + mebibytes(account.maxBytes());
+    }
+
+    private static String mebibytes(long bytes) {
+        return bytes < 1 << 20 ? Double.toString((double) bytes / (1 << 20)) : Long.toString(bytes >> 20);
     }
 
     @Test

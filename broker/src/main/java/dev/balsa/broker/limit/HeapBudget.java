@@ -39,7 +39,7 @@ public final class HeapBudget {
             accounts.put(
                     use,
                     new HeapAccount(
-                            guaranteedBytes, maxBytes, unclaimedBytes, heapBytes / 10 * use.kind.tenthsLeftFree));
+                            guaranteedBytes, maxBytes, unclaimedBytes, heapBytes / 10 * use.kind().tenthsLeftFree));
         }
     }
 

@@ -52,13 +52,13 @@ public enum HeapUse {
         }
     }
 
-    final Kind kind;
+    private final Kind kind;
     final int guaranteedDivisor;
     final int maxDivisor;
     /** Raises the maximum on a small heap, where the largest regular request would not fit otherwise. */
     final int lowestMaxMib;
 
-    final String description;
+    private final String description;
 
     HeapUse(Kind kind, int guaranteedDivisor, int maxDivisor, String description) {
         this(kind, guaranteedDivisor, maxDivisor, 0, description);
@@ -70,6 +70,15 @@ public enum HeapUse {
         this.maxDivisor = maxDivisor;
         this.lowestMaxMib = lowestMaxMib;
         this.description = description;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** What the row holds, for the documentation. */
+    public String description() {
+        return description;
     }
 
     /** Returns the heap at which the row's maximum is {@code size}, in the same unit. For error messages. */

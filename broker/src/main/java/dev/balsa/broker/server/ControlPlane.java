@@ -239,7 +239,8 @@ final class ControlPlane {
                 () -> machines.targetControllers().target().replicas(),
                 context.settings().electionTimeout(),
                 threads.control(),
-                clock);
+                clock,
+                context.heap().account(HeapUse.LISTINGS));
 
         var localRecovery = new LocalRecovery(
                 storage.self(),

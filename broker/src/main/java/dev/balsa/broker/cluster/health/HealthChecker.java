@@ -2,7 +2,11 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
@@ -34,6 +38,8 @@ public final class HealthChecker {
     private static final long ROUND_INTERVAL_MS = 150;
     private static final Duration MAX_ELECTION_WAIT = Duration.ofSeconds(7);
     private static final int MAX_CHECKS_IN_FLIGHT = 16;
+    /** The reports about one partition, and the evidence made of them. */
+    private static final int PARTITION_BYTES = 1 << 10;
 
     private final BrokerInspector inspector;
     private final HealthPeers peers;
@@ -42,6 +48,7 @@ public final class HealthChecker {
     private final long electionWaitNanos;
     private final ScheduledExecutorService scheduler;
     private final MonotonicClock clock;
+    private final HeapAccount heap;
     private final Semaphore permits = new Semaphore(MAX_CHECKS_IN_FLIGHT);
 
     /**
@@ -57,7 +64,9 @@ public final class HealthChecker {
             Supplier<List<ReplicaId>> controllers,
             Duration electionTimeout,
             ScheduledExecutorService scheduler,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            HeapAccount heap) {
+        this.heap = heap;
         this.inspector = inspector;
         this.peers = peers;
         this.metadata = metadata;
@@ -90,7 +99,25 @@ public final class HealthChecker {
         if (!permits.tryAcquire()) {
             return failed(ErrorReason.THROTTLED, "too many health checks are in flight; retry shortly");
         }
-        return collectUntilSettled(topic, Map.of(), clock.nanos()).whenComplete((_, _) -> permits.release());
+        MetadataImage image = metadata.image();
+        TopicImage named = image.topic(topic);
+        long bytes = (long) PARTITION_BYTES
+                * (named == null
+                        ? image.partitions().size()
+                        : named.partitions().size());
+        // One check always runs, since an operator needs it most when the heap is short.
+        if (permits.availablePermits() == MAX_CHECKS_IN_FLIGHT - 1) {
+            heap.add(bytes);
+        } else if (!heap.tryAdd(bytes)) {
+            permits.release();
+            return CompletableFuture.failedFuture(Limit.LISTING_MEMORY
+                    .failure(ErrorReason.THROTTLED, "too many health checks and listings are in flight")
+                    .toException());
+        }
+        return collectUntilSettled(topic, Map.of(), clock.nanos()).whenComplete((_, _) -> {
+            heap.add(-bytes);
+            permits.release();
+        });
     }
 
     /** Brokers report at different moments, so a single round can miss the leader of a group even in a transfer. */

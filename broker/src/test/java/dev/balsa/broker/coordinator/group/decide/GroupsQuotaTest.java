@@ -10,6 +10,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.testing.Copy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 class GroupsQuotaTest {
@@ -55,6 +56,70 @@ class GroupsQuotaTest {
         assertTrue(coordinator
                 .handle(new GroupRequest.EndTransaction(new TransactionKey(7, 1), true))
                 .writes());
+    }
+
+    private int joinUntilFull(String principal) {
+        int[] joined = {0};
+        FailureException full = assertThrows(FailureException.class, () -> {
+            for (; joined[0] < 1_000; joined[0]++) {
+                coordinator.handle(
+                        Copy.of(TestCoordinator.join("m", "orders"))
+                                .with(GroupRequest.Heartbeat::group, principal.substring(5) + joined[0])
+                                .build(),
+                        principal);
+            }
+        });
+        assertEquals("group-memory", full.failure().metadata().get("limit"));
+        return joined[0];
+    }
+
+    @Test
+    void principalLeavesRoomForTheGroupsOfOthers() {
+        coordinator.quota = new GroupsQuota(Copy.of(GroupSettings.DEFAULT)
+                .with(GroupSettings::maxStateBytes, LIMIT_BYTES / 4)
+                .build());
+        int greedy = joinUntilFull("User:greedy");
+        assertTrue(coordinator.quota.usedBytes() < LIMIT_BYTES / 4);
+        int other = joinUntilFull("User:other");
+        assertTrue(other > greedy / 10, other + " beside " + greedy);
+    }
+
+    @Test
+    void shortHeapDelaysNewGroupsAndSparesExistingOnes() throws FailureException {
+        coordinator.handle(commit(0, 1));
+        BooleanSupplier isShort = () -> true;
+        coordinator.quota = new GroupsQuota(
+                Copy.of(SMALL).with(GroupSettings::isHeapShort, isShort).build());
+        FailureException delayed = assertThrows(FailureException.class, () -> coordinator.handle(commit(1, 1)));
+        assertEquals(ErrorReason.THROTTLED, delayed.failure().reason());
+        assertTrue(coordinator.handle(commit(0, 2)).writes());
+    }
+
+    @Test
+    void groupsAreLoadedOnlyAsFastAsTheyAreEvicted() throws FailureException {
+        for (int group = 0; group < 70; group++) {
+            coordinator.handle(commit(group, 1));
+        }
+        // The follower has just evicted all groups.
+        coordinator.state = coordinator.follower;
+        coordinator.quota = new GroupsQuota(Copy.of(SMALL)
+                .with(GroupSettings::maxStateBytes, 50_000)
+                .with(GroupSettings::cacheBytes, 0)
+                .build());
+        DecisionRound round =
+                new DecisionRound(SMALL, coordinator.quota, coordinator.state, coordinator.topics, coordinator.nowMs);
+        var stranger = Copy.of(TestCoordinator.beat("m", 5, "", null, null, ""))
+                .with(GroupRequest.Heartbeat::group, "group-0")
+                .build();
+        assertThrows(FailureException.class, () -> round.add(stranger));
+        assertEquals(0, round.state().groups().sizes().idleBytes());
+
+        FailureException delayed = assertThrows(FailureException.class, () -> {
+            for (int group = 0; group < 15; group++) {
+                round.add(commit(group, 2));
+            }
+        });
+        assertEquals(ErrorReason.THROTTLED, delayed.failure().reason());
     }
 
     @Test

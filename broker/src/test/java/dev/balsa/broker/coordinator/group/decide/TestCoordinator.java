@@ -12,6 +12,7 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.TestState;
@@ -44,8 +45,12 @@ final class TestCoordinator {
     }
 
     DecisionRound.Result handle(GroupRequest request) throws FailureException {
+        return handle(request, FairShares.NOBODY);
+    }
+
+    DecisionRound.Result handle(GroupRequest request, String principal) throws FailureException {
         DecisionRound round = new DecisionRound(GroupSettings.DEFAULT, quota, state, topics, ++nowMs);
-        DecisionRound.Result result = round.add(request);
+        DecisionRound.Result result = round.add(request, principal);
         applyRound(round);
         return result;
     }
