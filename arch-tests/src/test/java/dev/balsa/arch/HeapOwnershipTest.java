@@ -21,7 +21,7 @@ class HeapOwnershipTest {
                 .filter(source -> source.path()
                         .toString()
                         .matches("(.*/)?(broker|kafka|raft|log-io|log-store|s3|console|common)/src/main/.*"))
-                .filter(source -> !ALLOWED.contains(source.path().getFileName().toString()))
+                .filter(source -> !ALLOWED.contains(source.name()))
                 .toList();
         assertEquals(List.of(), SourceTree.findAll(sources, HEAP_SIZE));
     }

@@ -20,7 +20,7 @@ public enum HeapUse {
     CONNECTIONS(Kind.STATE, 256, 8, "gRPC and Kafka connections"),
     HTTP(Kind.STATE, 128, 5, "HTTP connections, their calls, and buffers for JSON and compression"),
 
-    STATE_CACHE(Kind.CACHE, 64, 9, "Idle producers, transactional ids and groups"),
+    STATE_CACHE(Kind.CACHE, 128, 9, "Idle producers, transactional ids and groups"),
     FETCH_SESSIONS(Kind.CACHE, 512, 32, "Fetch sessions"),
     REMOTE_CACHE(Kind.CACHE, 256, 16, "Tiered records"),
     ENTRY_CACHE(Kind.CACHE, 256, 32, "Recent log entries, up to 16 MiB per event loop"),
@@ -32,7 +32,7 @@ public enum HeapUse {
     LARGE_MESSAGES(Kind.TRANSIT, 1024, 3, "Large requests, batches and responses"),
     LISTINGS(Kind.TRANSIT, 128, 6, "What listings and descriptions load and build"),
     UNCOMMITTED(Kind.TRANSIT, 128, 16, 64, "Uncommitted batches on leaders"),
-    LOG(Kind.TRANSIT, 64, 4, "Entries on their way to the journal and to segments"),
+    LOG(Kind.TRANSIT, 128, 4, "Entries on their way to the journal and to segments"),
     QUEUE_RECORDS(Kind.TRANSIT, 256, 16, "Batches that queues cache, and dead letters in flight"),
     QUEUE_LARGE_RECORDS(Kind.TRANSIT, 1024, 3, "The same above 2 MiB each");
 

@@ -100,6 +100,23 @@ class CommandEvaluatorTest {
     }
 
     @Test
+    void fullMetadataCanOnlyShrink() throws FailureException {
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 9));
+        CommandEvaluator limited =
+                new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
+        execute(topic("a", 9, 3));
+        execute(new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "1000"), List.of(), false));
+
+        var more = new ControllerCommand.AlterTopic("a", Map.of("segment.ms", "1000"), List.of(), false);
+        FailureException full = assertThrows(FailureException.class, () -> limited.evaluate(image, more));
+        assertEquals("metadata-memory", full.failure().metadata().get("limit"));
+        limited.evaluate(
+                image, new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "2000"), List.of(), false));
+        limited.evaluate(image, new ControllerCommand.AlterTopic("a", Map.of(), List.of("retention.ms"), false));
+        limited.evaluate(image, new ControllerCommand.DeleteTopic("a"));
+    }
+
+    @Test
     void rejectsPartitionsThatABrokerHasNoRoomFor() throws FailureException {
         BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 200));
         alive.forEach(live::onHeartbeat);

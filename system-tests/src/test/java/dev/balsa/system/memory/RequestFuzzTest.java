@@ -55,7 +55,7 @@ class RequestFuzzTest {
     private static final long MAX_LATENCY_MS = 30_000;
     private static final long PROGRESS_REQUESTS = 10_000;
 
-    private static final List<ServiceDescriptor> SERVICES = List.of(
+    static final List<ServiceDescriptor> SERVICES = List.of(
             BackupServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor(),
             FaultServiceGrpc.getServiceDescriptor(),
@@ -156,7 +156,7 @@ class RequestFuzzTest {
     }
 
     /** Returns the log from its first error on, abridged. */
-    private static List<String> problems(WatchedBroker broker) throws Exception {
+    static List<String> problems(WatchedBroker broker) throws Exception {
         return broker.log()
                 .lines()
                 .dropWhile(line -> !line.contains(" ERROR ") && !line.contains("OutOfMemoryError"))
@@ -164,7 +164,7 @@ class RequestFuzzTest {
                 .toList();
     }
 
-    private static Set<String> servicesOf(WatchedBroker broker) throws Exception {
+    static Set<String> servicesOf(WatchedBroker broker) throws Exception {
         ManagedChannel channel = Grpc.newChannelBuilder(broker.bootstrap(), InsecureChannelCredentials.create())
                 .build();
         try {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.queue;
 
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.HeapAccount;
@@ -40,6 +41,7 @@ public final class ShareSessions {
 
     private final HeapAccount account;
     private final Map<Key, Cached> sessions = new HashMap<>();
+    private final FairShares principals = new FairShares();
     private long rejections;
 
     /** @param account new sessions may fill half of it, and established ones the rest */
@@ -88,6 +90,9 @@ public final class ShareSessions {
         if (cached == null && account.usedBytes() >= account.limitBytes() / 2) {
             throw reject("this broker has no memory for another share session");
         }
+        if (cached == null && !principals.admits(key.principal(), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
+            throw reject("this principal uses its fair share of the memory for share sessions");
+        }
         Cached previous = cached == null
                 ? new Cached(new ShareSession(key.group(), key.principal(), key.member()), connection, 0, 0)
                 : cached;
@@ -101,12 +106,13 @@ public final class ShareSessions {
             throws FailureException {
         ShareSession session = previous.session();
         long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
-        if (growthBytes > 0 && growthBytes > account.freeBytes()) {
+        if (growthBytes > 0 && (growthBytes > account.freeBytes() || !principals.admits(key.principal(), growthBytes, account.freeBytes()))) {
             throw reject("this broker has no memory for further partitions of share sessions");
         }
         ShareSession.Turn turn = session.begin(request);
         long sizeBytes = sizeBytes(session.sizeWith(List.of()));
         account.add(sizeBytes - previous.sizeBytes());
+        principals.add(key.principal(), sizeBytes - previous.sizeBytes());
         int nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
         sessions.put(key, new Cached(session, owner, nextEpoch, sizeBytes));
         return turn;
@@ -132,6 +138,7 @@ public final class ShareSessions {
         Cached removed = Objects.requireNonNull(sessions.remove(key));
         removed.owner().keys.remove(key);
         account.add(-removed.sizeBytes());
+        principals.add(key.principal(), -removed.sizeBytes());
         return removed.session();
     }
 }

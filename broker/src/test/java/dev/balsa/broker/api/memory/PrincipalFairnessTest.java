@@ -86,7 +86,7 @@ class PrincipalFairnessTest {
 
         first.close();
         assertEquals(ErrorReason.LIMIT_EXCEEDED, rejection(connection("User:c"), 49 * MIB));
-        connection("User:a").reserveListing(30 * MIB);
+        connection("User:a").reserveListing(29 * MIB);
     }
 
     private static ErrorReason rejection(MemoryAccount account, long bytes) {
