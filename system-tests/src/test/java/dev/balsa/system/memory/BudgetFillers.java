@@ -42,7 +42,8 @@ final class BudgetFillers implements AutoCloseable {
 
     private static final int IDLE_GROUPS = 100;
     private static final String SUBSCRIPTION = each(3_500, i -> "topics:'" + "t".repeat(240) + i + "'");
-    private static final List<Integer> ALL_PARTITIONS = IntStream.range(0, WIDE_PARTITIONS).boxed().toList();
+    private static final List<Integer> ALL_PARTITIONS =
+            IntStream.range(0, WIDE_PARTITIONS).boxed().toList();
 
     /** Adds a little, unless the broker rejects that. */
     private interface Filler {
@@ -69,12 +70,21 @@ final class BudgetFillers implements AutoCloseable {
         fillers.put(Limit.QUEUE_MEMORY, this::addQueue);
         fillers.put(Limit.SHARE_SESSIONS, this::addShareSession);
         fillers.put(Limit.GROUP_MEMORY, n -> grpc.call("GroupService/GroupHeartbeat", join("active-" + n)));
-        fillers.put(Limit.METADATA_MEMORY, n -> grpc.call("SecurityService/CreateAcls", each(1_000, i -> "acls" + LargestRequests.acl("u".repeat(200), n * 1_000 + i))));
+        fillers.put(
+                Limit.METADATA_MEMORY,
+                n -> grpc.call(
+                        "SecurityService/CreateAcls",
+                        each(1_000, i -> "acls" + LargestRequests.acl("u".repeat(200), n * 1_000 + i))));
         fillers.put(Limit.CONNECTIONS, _ -> addConnections());
         fillers.put(Limit.HTTP_WAITING_CALLS, _ -> addWaitingCalls());
         fillers.put(Limit.TRANSACTION_MEMORY, this::addTransaction);
-        fillers.put(Limit.REPLICAS, n -> grpc.call("TopicService/CreateTopic", "name:'filler-" + n + "' partitions:50"));
-        fillers.put(Limit.FETCH_SESSIONS, _ -> grpc.call("FetchService/Fetch", "session{}" + each(100, i -> "partitions{target{topic:'wide' partition:" + (100 + i) + "}}")));
+        fillers.put(
+                Limit.REPLICAS, n -> grpc.call("TopicService/CreateTopic", "name:'filler-" + n + "' partitions:50"));
+        fillers.put(
+                Limit.FETCH_SESSIONS,
+                _ -> grpc.call(
+                        "FetchService/Fetch",
+                        "session{}" + each(100, i -> "partitions{target{topic:'wide' partition:" + (100 + i) + "}}")));
     }
 
     static String write(String topic, int valueBytes) {
@@ -96,18 +106,30 @@ final class BudgetFillers implements AutoCloseable {
     /** Creates the topics, records and idle groups that requests name. */
     void prepare() throws IOException {
         for (String topic : List.of("large", "compressed", "jobs", "quiet", "wide")) {
-            grpc.call("TopicService/CreateTopic", "name:'" + topic + "' partitions:" + (topic.equals("wide") ? WIDE_PARTITIONS : 1) + " configs{key:'max.message.bytes' value:'67108864'}");
-            untilAccepted("QueueService/CreateQueue", "group:'workers' start:QUEUE_START_EARLIEST topic:'" + topic + "'");
+            grpc.call(
+                    "TopicService/CreateTopic",
+                    "name:'" + topic + "' partitions:" + (topic.equals("wide") ? WIDE_PARTITIONS : 1)
+                            + " configs{key:'max.message.bytes' value:'67108864'}");
+            untilAccepted(
+                    "QueueService/CreateQueue", "group:'workers' start:QUEUE_START_EARLIEST topic:'" + topic + "'");
         }
         grpc.call("ProduceService/Produce", write("large", BATCH_BYTES));
-        grpc.call("ProduceService/Produce", "writes{target{topic:'compressed'} encoded_batch:'" + compressedBatch() + "'}");
-        grpc.call("ProduceService/Produce", "writes{target{topic:'jobs'} records{" + each(10_000, i -> "records{key:'" + i + "' value:'v'}") + "}}");
-        String offsets = each(WIDE_PARTITIONS, i -> "offsets{target{topic:'wide' partition:" + i + "} metadata:'" + "m".repeat(400) + "'}");
+        grpc.call(
+                "ProduceService/Produce",
+                "writes{target{topic:'compressed'} encoded_batch:'" + compressedBatch() + "'}");
+        grpc.call(
+                "ProduceService/Produce",
+                "writes{target{topic:'jobs'} records{" + each(10_000, i -> "records{key:'" + i + "' value:'v'}")
+                        + "}}");
+        String offsets = each(
+                WIDE_PARTITIONS,
+                i -> "offsets{target{topic:'wide' partition:" + i + "} metadata:'" + "m".repeat(400) + "'}");
         for (int group = 0; group < IDLE_GROUPS; group++) {
             untilAccepted("OffsetService/CommitOffsets", "group:'idle-" + group + "'" + offsets);
         }
         untilAccepted("TransactionService/InitTransactions", "transactional_id:'open-0'");
-        var metadata = (MetadataResponseData) kafka.call(new MetadataRequestData().setTopics(null), 12).data();
+        var metadata = (MetadataResponseData)
+                kafka.call(new MetadataRequestData().setTopics(null), 12).data();
         wideTopicId = metadata.topics().find("wide").topicId();
     }
 
@@ -117,17 +139,24 @@ final class BudgetFillers implements AutoCloseable {
         for (int i = 0; i < 60; i++) {
             builder.append(System.currentTimeMillis(), null, ByteBuffer.allocate(1 << 20), List.of());
         }
-        builder.compress(Compressors.of(CompressionType.ZSTD, CompressionLevels.DEFAULT).orElseThrow());
+        builder.compress(
+                Compressors.of(CompressionType.ZSTD, CompressionLevels.DEFAULT).orElseThrow());
         return TextFormat.escapeBytes(ByteString.copyFrom(builder.build(ProducerStamp.NONE)));
     }
 
     private void untilAccepted(String method, String text) {
-        await(method).pollDelay(Duration.ZERO).pollInSameThread().atMost(Duration.ofMinutes(1)).ignoreException(StatusRuntimeException.class).untilAsserted(() -> grpc.call(method, text));
+        await(method)
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .atMost(Duration.ofMinutes(1))
+                .ignoreException(StatusRuntimeException.class)
+                .untilAsserted(() -> grpc.call(method, text));
     }
 
     Map<String, BrokerLimit> read() {
         var cluster = (GetClusterResponse) grpc.call("ClusterService/GetCluster", "");
-        return cluster.getBrokers(0).getLimitsList().stream().collect(Collectors.toMap(BrokerLimit::getName, limit -> limit));
+        return cluster.getBrokers(0).getLimitsList().stream()
+                .collect(Collectors.toMap(BrokerLimit::getName, limit -> limit));
     }
 
     /** Adds to the first limit that is not nearly reached. Returns a description of it, or "" if there is none. */
@@ -144,7 +173,8 @@ final class BudgetFillers implements AutoCloseable {
                         lastRejection = String.valueOf(e.getMessage());
                     }
                 }
-                return filler.getKey().id() + " is at " + limit.getUsed() + " of " + limit.getMax() + "; last rejection: " + lastRejection;
+                return filler.getKey().id() + " is at " + limit.getUsed() + " of " + limit.getMax()
+                        + "; last rejection: " + lastRejection;
             }
         }
         return "";
@@ -152,13 +182,19 @@ final class BudgetFillers implements AutoCloseable {
 
     private void addQueue(int number) {
         String group = "queue-" + number;
-        grpc.call("ConfigService/AlterConfigs", "type:CONFIG_RESOURCE_TYPE_GROUP name:'" + group + "' changes{name:'share.order' operation:OPERATION_SET value:'key'} changes{name:'share.record.lock.duration.ms' operation:OPERATION_SET value:'600000'}");
-        grpc.call("QueueService/Receive", "group:'" + group + "' topic:'jobs' start:QUEUE_START_EARLIEST max_records:10000 wait_ms:500");
+        grpc.call(
+                "ConfigService/AlterConfigs",
+                "type:CONFIG_RESOURCE_TYPE_GROUP name:'" + group
+                        + "' changes{name:'share.order' operation:OPERATION_SET value:'key'} changes{name:'share.record.lock.duration.ms' operation:OPERATION_SET value:'600000'}");
+        grpc.call(
+                "QueueService/Receive",
+                "group:'" + group + "' topic:'jobs' start:QUEUE_START_EARLIEST max_records:10000 wait_ms:500");
     }
 
     private void addShareSession(int number) throws IOException {
         var topic = new ShareFetchRequestData.FetchTopic().setTopicId(wideTopicId);
-        ALL_PARTITIONS.forEach(partition -> topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(partition)));
+        ALL_PARTITIONS.forEach(partition ->
+                topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(partition)));
         var request = new ShareFetchRequestData().setGroupId("workers").setMemberId(new Uuid(1, number).toString());
         request.topics().add(topic);
         lastRejection = kafka.call(request, 1).errorCounts().toString();
@@ -166,9 +202,17 @@ final class BudgetFillers implements AutoCloseable {
 
     private void addTransaction(int number) throws IOException {
         String id = "open-" + number;
-        var producer = (InitProducerIdResponseData) kafka.call(new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(900_000), 4).data();
-        var request = new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId(id).setV3AndBelowProducerId(producer.producerId()).setV3AndBelowProducerEpoch(producer.producerEpoch());
-        request.v3AndBelowTopics().add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic().setName("wide").setPartitions(ALL_PARTITIONS));
+        var producer = (InitProducerIdResponseData) kafka.call(
+                        new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(900_000), 4)
+                .data();
+        var request = new AddPartitionsToTxnRequestData()
+                .setV3AndBelowTransactionalId(id)
+                .setV3AndBelowProducerId(producer.producerId())
+                .setV3AndBelowProducerEpoch(producer.producerEpoch());
+        request.v3AndBelowTopics()
+                .add(new AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic()
+                        .setName("wide")
+                        .setPartitions(ALL_PARTITIONS));
         lastRejection = kafka.call(request, 3).errorCounts().toString();
     }
 
@@ -183,7 +227,11 @@ final class BudgetFillers implements AutoCloseable {
         for (int i = 0; i < 10; i++) {
             Socket socket = new Socket("127.0.0.1", httpPort);
             sockets.add(socket);
-            socket.getOutputStream().write(("POST /balsa.v1.FetchService/Fetch HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: " + body.length() + "\r\n\r\n" + body).getBytes(StandardCharsets.UTF_8));
+            socket.getOutputStream()
+                    .write(
+                            ("POST /balsa.v1.FetchService/Fetch HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: "
+                                            + body.length() + "\r\n\r\n" + body)
+                                    .getBytes(StandardCharsets.UTF_8));
         }
     }
 
@@ -199,11 +247,21 @@ final class BudgetFillers implements AutoCloseable {
     void release() {
         for (int number = 0; number < steps.getOrDefault(Limit.GROUP_MEMORY, 0); number++) {
             String group = "group:'active-" + number + "'";
-            await().pollDelay(Duration.ZERO).pollInSameThread().until(() -> !grpc.start("GroupService/LeaveGroup", TextCalls.parse("GroupService/LeaveGroup", group + " member_id:'m' member_epoch:1").toByteArray()).join().reason().equals("THROTTLED"));
+            await().pollDelay(Duration.ZERO)
+                    .pollInSameThread()
+                    .until(() -> !grpc.start(
+                                    "GroupService/LeaveGroup",
+                                    TextCalls.parse("GroupService/LeaveGroup", group + " member_id:'m' member_epoch:1")
+                                            .toByteArray())
+                            .join()
+                            .reason()
+                            .equals("THROTTLED"));
         }
         for (int number = 0; number < 5; number++) {
             int first = number * 1_000;
-            untilAccepted("SecurityService/DeleteAcls", each(1_000, i -> "filters" + LargestRequests.acl("u".repeat(200), first + i)));
+            untilAccepted(
+                    "SecurityService/DeleteAcls",
+                    each(1_000, i -> "filters" + LargestRequests.acl("u".repeat(200), first + i)));
         }
     }
 

@@ -27,7 +27,10 @@ final class KafkaSocket implements AutoCloseable {
     AbstractResponse call(ApiMessage body, int version) throws IOException {
         var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "filler", 1);
         ByteBuffer bytes = RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
-        return call(ByteBuffer.allocate(Integer.BYTES + bytes.remaining()).putInt(bytes.remaining()).put(bytes).array());
+        return call(ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
+                .putInt(bytes.remaining())
+                .put(bytes)
+                .array());
     }
 
     /** @param frame with its length prefix */
@@ -35,7 +38,8 @@ final class KafkaSocket implements AutoCloseable {
         socket.getOutputStream().write(frame);
         byte[] response = new byte[input.readInt()];
         input.readFully(response);
-        RequestHeader header = RequestHeader.parse(ByteBuffer.wrap(frame).position(Integer.BYTES).slice());
+        RequestHeader header = RequestHeader.parse(
+                ByteBuffer.wrap(frame).position(Integer.BYTES).slice());
         return AbstractResponse.parseResponse(ByteBuffer.wrap(response), header);
     }
 

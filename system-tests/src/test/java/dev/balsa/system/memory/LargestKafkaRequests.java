@@ -32,7 +32,13 @@ final class LargestKafkaRequests {
     private static final int MAX_FIELDS = 130_000;
 
     private static final Set<ApiKeys> REMOVING = Set.of(
-            ApiKeys.DELETE_TOPICS, ApiKeys.DELETE_GROUPS, ApiKeys.DELETE_RECORDS, ApiKeys.DELETE_ACLS, ApiKeys.OFFSET_DELETE, ApiKeys.DELETE_SHARE_GROUP_OFFSETS, ApiKeys.LEAVE_GROUP);
+            ApiKeys.DELETE_TOPICS,
+            ApiKeys.DELETE_GROUPS,
+            ApiKeys.DELETE_RECORDS,
+            ApiKeys.DELETE_ACLS,
+            ApiKeys.OFFSET_DELETE,
+            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+            ApiKeys.LEAVE_GROUP);
 
     enum Shape {
         /** Optional lists and filters are null, which selects everything. */
@@ -59,7 +65,8 @@ final class LargestKafkaRequests {
     static List<byte[]> of(ApiKeys key, short version, Uuid wideTopicId) {
         List<byte[]> frames = new ArrayList<>();
         for (Shape shape : Shape.values()) {
-            Struct body = new LargestKafkaRequests(key, shape, wideTopicId).struct(key.messageType.requestSchemas()[version], 0, 0);
+            Struct body = new LargestKafkaRequests(key, shape, wideTopicId)
+                    .struct(key.messageType.requestSchemas()[version], 0, 0);
             var header = new RequestHeader(key, version, "largest", 1);
             var cache = new ObjectSerializationCache();
             int sizeBytes = header.data().size(cache, header.headerVersion()) + body.sizeOf();
@@ -76,7 +83,9 @@ final class LargestKafkaRequests {
     /** @param number of the element in the long list that contains the struct */
     private Struct struct(Schema schema, int depth, int number) {
         Struct struct = new Struct(schema);
-        long lists = Arrays.stream(schema.fields()).filter(field -> field.def.type.isArray()).count();
+        long lists = Arrays.stream(schema.fields())
+                .filter(field -> field.def.type.isArray())
+                .count();
         for (BoundField field : schema.fields()) {
             struct.set(field, value(field.def.name, field.def.type, depth, number, (int) lists));
         }
@@ -85,7 +94,9 @@ final class LargestKafkaRequests {
 
     private static int fields(Type type) {
         if (type instanceof Schema schema) {
-            return Arrays.stream(schema.fields()).mapToInt(field -> fields(field.def.type)).sum();
+            return Arrays.stream(schema.fields())
+                    .mapToInt(field -> fields(field.def.type))
+                    .sum();
         }
         return 1 + type.arrayElementType().map(LargestKafkaRequests::fields).orElse(0);
     }
@@ -99,7 +110,9 @@ final class LargestKafkaRequests {
         }
         boolean isOptional = type.isNullable() && !name.equals("records") && !REMOVING.contains(key);
         if (!type.isArray()) {
-            boolean isNull = isOptional && (name.endsWith("_filter") || name.matches("transactional_id.*|.*instance_id|.*regex|server_assignor"));
+            boolean isNull = isOptional
+                    && (name.endsWith("_filter")
+                            || name.matches("transactional_id.*|.*instance_id|.*regex|server_assignor"));
             return isNull ? null : scalar(name, (Type.DocumentedType) type, number);
         }
         boolean isLong = shape == Shape.DEEP ? depth == 1 : shape != Shape.ALL && depth == 0;
@@ -107,7 +120,9 @@ final class LargestKafkaRequests {
             return null;
         }
         Type element = type.arrayElementType().orElseThrow();
-        int length = isLong ? Math.min(MAX_ARRAY_LENGTH, MAX_FIELDS / 2 / siblingLists / fields(element)) : name.matches(".*filters?|forgotten.*") && depth == 0 ? 0 : 1;
+        int length = isLong
+                ? Math.min(MAX_ARRAY_LENGTH, MAX_FIELDS / 2 / siblingLists / fields(element))
+                : name.matches(".*filters?|forgotten.*") && depth == 0 ? 0 : 1;
         return IntStream.range(0, length)
                 .mapToObj(i -> value(name, element, depth + 1, isLong && shape != Shape.REPEATED ? i : number, 1))
                 .toArray();
@@ -125,7 +140,10 @@ final class LargestKafkaRequests {
             case "UUID" -> topicId;
             case "STRING" -> text(name, number);
             case "BYTES" -> ByteBuffer.allocate(16);
-            case "RECORDS" -> MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[shape == Shape.ALL ? BudgetFillers.BATCH_BYTES : 1]));
+            case "RECORDS" ->
+                MemoryRecords.withRecords(
+                        Compression.NONE,
+                        new SimpleRecord(new byte[shape == Shape.ALL ? BudgetFillers.BATCH_BYTES : 1]));
             default -> throw new IllegalArgumentException("cannot generate " + type + " for " + key);
         };
     }
@@ -141,7 +159,9 @@ final class LargestKafkaRequests {
             return -1;
         }
         // Writing to every partition would only measure the file system.
-        return name.matches("partitions?|partition_index(es)?|index") ? (key == ApiKeys.PRODUCE ? number % 50 : number) : 0;
+        return name.matches("partitions?|partition_index(es)?|index")
+                ? (key == ApiKeys.PRODUCE ? number % 50 : number)
+                : 0;
     }
 
     private String text(String name, int number) {

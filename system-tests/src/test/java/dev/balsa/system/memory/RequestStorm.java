@@ -42,7 +42,8 @@ final class RequestStorm implements AutoCloseable {
     private final List<LargestRequests.Request> requests;
     private final List<byte[]> kafkaFrames;
     private final List<TextCalls> grpc;
-    private final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final Queue<KafkaSocket> kafka = new ConcurrentLinkedQueue<>();
     private final int kafkaPort;
     private final int httpPort;
@@ -51,12 +52,20 @@ final class RequestStorm implements AutoCloseable {
     private final Map<String, Integer> outcomes = new ConcurrentSkipListMap<>();
 
     /** Connects at once, since a broker whose heap is full admits no further connections. */
-    RequestStorm(List<LargestRequests.Request> requests, List<byte[]> kafkaFrames, String address, int kafkaPort, int httpPort) throws IOException {
+    RequestStorm(
+            List<LargestRequests.Request> requests,
+            List<byte[]> kafkaFrames,
+            String address,
+            int kafkaPort,
+            int httpPort)
+            throws IOException {
         this.requests = requests;
         this.kafkaFrames = kafkaFrames;
         this.kafkaPort = kafkaPort;
         this.httpPort = httpPort;
-        grpc = IntStream.range(0, GRPC_CONNECTIONS).mapToObj(_ -> new TextCalls(address)).toList();
+        grpc = IntStream.range(0, GRPC_CONNECTIONS)
+                .mapToObj(_ -> new TextCalls(address))
+                .toList();
         grpc.forEach(connection -> connection.call("Health/Check", ""));
         for (int i = 0; i < kafkaFrames.size(); i++) {
             KafkaSocket socket = new KafkaSocket(kafkaPort);
@@ -102,12 +111,17 @@ final class RequestStorm implements AutoCloseable {
     /** Requires that no gRPC request is throttled for ever. */
     void sendUntilServed() {
         for (LargestRequests.Request request : requests) {
-            await(request.method() + " is served").pollDelay(Duration.ZERO).pollInSameThread().atMost(Duration.ofMinutes(1)).until(() -> sendGrpc(request), outcome -> !outcome.reason().equals("THROTTLED"));
+            await(request.method() + " is served")
+                    .pollDelay(Duration.ZERO)
+                    .pollInSameThread()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> sendGrpc(request), outcome -> !outcome.reason().equals("THROTTLED"));
         }
     }
 
     private static void run(List<Callable<?>> tasks, int concurrency) throws InterruptedException, ExecutionException {
-        try (ExecutorService threads = Executors.newFixedThreadPool(concurrency, Thread.ofVirtual().factory())) {
+        try (ExecutorService threads =
+                Executors.newFixedThreadPool(concurrency, Thread.ofVirtual().factory())) {
             for (Future<?> task : tasks.stream().<Future<?>>map(threads::submit).toList()) {
                 task.get();
             }
@@ -115,7 +129,9 @@ final class RequestStorm implements AutoCloseable {
     }
 
     private TextCalls.Outcome sendGrpc(LargestRequests.Request request) {
-        TextCalls.Outcome outcome = grpc.get(calls.incrementAndGet() % GRPC_CONNECTIONS).start(request.method(), request.bytes()).join();
+        TextCalls.Outcome outcome = grpc.get(calls.incrementAndGet() % GRPC_CONNECTIONS)
+                .start(request.method(), request.bytes())
+                .join();
         outcomes.merge("gRPC " + (outcome.reason().isEmpty() ? outcome.code() : outcome.reason()), 1, Integer::sum);
         boolean isNamed = switch (outcome.reason()) {
             case "" -> outcome.code() == Status.Code.OK || outcome.message().contains("short of memory");
@@ -137,12 +153,20 @@ final class RequestStorm implements AutoCloseable {
         boolean isJson = request.bytes().length == 0;
         var call = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + "/" + method.getFullMethodName()))
                 .header("Content-Type", isJson ? "application/json" : "application/proto")
-                .POST(isJson ? HttpRequest.BodyPublishers.ofString("{}") : HttpRequest.BodyPublishers.ofByteArray(request.bytes()))
+                .POST(
+                        isJson
+                                ? HttpRequest.BodyPublishers.ofString("{}")
+                                : HttpRequest.BodyPublishers.ofByteArray(request.bytes()))
                 .build();
         try {
-            HttpResponse<String> response = http.send(call, head -> head.statusCode() == 200 ? HttpResponse.BodySubscribers.replacing("") : HttpResponse.BodySubscribers.ofString(StandardCharsets.UTF_8));
+            HttpResponse<String> response = http.send(
+                    call,
+                    head -> head.statusCode() == 200
+                            ? HttpResponse.BodySubscribers.replacing("")
+                            : HttpResponse.BodySubscribers.ofString(StandardCharsets.UTF_8));
             outcomes.merge("HTTP " + response.statusCode(), 1, Integer::sum);
-            if (response.statusCode() == 500 || (response.statusCode() != 200 && !response.body().contains("\"message\""))) {
+            if (response.statusCode() == 500
+                    || (response.statusCode() != 200 && !response.body().contains("\"message\""))) {
                 violations.add("HTTP " + request.method() + ": " + response.statusCode() + " " + response.body());
             }
             return response.statusCode();

@@ -29,7 +29,10 @@ final class TextCalls implements AutoCloseable {
     static final Map<String, MethodDescriptor<?, ?>> METHODS = RequestFuzzTest.SERVICES.stream()
             .flatMap(service -> service.getMethods().stream())
             .collect(Collectors.toMap(
-                    method -> method.getFullMethodName().replaceAll(".*\\.", ""), method -> method, (a, _) -> a, TreeMap::new));
+                    method -> method.getFullMethodName().replaceAll(".*\\.", ""),
+                    method -> method,
+                    (a, _) -> a,
+                    TreeMap::new));
 
     private static final long DEADLINE_SECONDS = 120;
 
@@ -65,8 +68,10 @@ final class TextCalls implements AutoCloseable {
     }
 
     static Message parse(String method, String text) {
-        var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method(method).getRequestMarshaller();
-        Message.Builder request = ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
+        var marshaller =
+                (MethodDescriptor.PrototypeMarshaller<?>) method(method).getRequestMarshaller();
+        Message.Builder request =
+                ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
         try {
             TextFormat.merge(text, request);
         } catch (TextFormat.ParseException e) {
@@ -84,7 +89,8 @@ final class TextCalls implements AutoCloseable {
 
     /** Sends one request on a call of any type. A stream is ended after its first response. */
     CompletableFuture<Outcome> start(String method, byte[] request) {
-        MethodDescriptor<byte[], byte[]> raw = method(method).toBuilder(DISCARDING, DISCARDING).build();
+        MethodDescriptor<byte[], byte[]> raw =
+                method(method).toBuilder(DISCARDING, DISCARDING).build();
         ClientCall<byte[], byte[]> call = channel.newCall(raw, options());
         CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         call.start(

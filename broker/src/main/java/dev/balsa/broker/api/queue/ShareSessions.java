@@ -1,8 +1,8 @@
 package dev.balsa.broker.api.queue;
 
-import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -90,7 +90,8 @@ public final class ShareSessions {
         if (cached == null && account.usedBytes() >= account.limitBytes() / 2) {
             throw reject("this broker has no memory for another share session");
         }
-        if (cached == null && !principals.admits(key.principal(), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
+        if (cached == null
+                && !principals.admits(key.principal(), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
             throw reject("this principal uses its fair share of the memory for share sessions");
         }
         Cached previous = cached == null
@@ -106,7 +107,9 @@ public final class ShareSessions {
             throws FailureException {
         ShareSession session = previous.session();
         long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
-        if (growthBytes > 0 && (growthBytes > account.freeBytes() || !principals.admits(key.principal(), growthBytes, account.freeBytes()))) {
+        if (growthBytes > 0
+                && (growthBytes > account.freeBytes()
+                        || !principals.admits(key.principal(), growthBytes, account.freeBytes()))) {
             throw reject("this broker has no memory for further partitions of share sessions");
         }
         ShareSession.Turn turn = session.begin(request);
