@@ -34,7 +34,7 @@ public final class ConnectionBudget {
     /** Returns whether the connection is admitted. The caller must then {@link #release} it when it closes. */
     public synchronized boolean tryAcquire(Protocol protocol) {
         int limit = max();
-        boolean isFull = open >= limit || (protocol != Protocol.HTTP && heap.freeBytes() < HEAP_BYTES);
+        boolean isFull = open >= limit || heap.freeBytes() < HEAP_BYTES;
         if (isFull && (protocol != Protocol.GRPC || openGrpc >= Math.min(limit, GUARANTEED_GRPC))) {
             rejections.count(Limit.CONNECTIONS);
             return false;
@@ -49,7 +49,7 @@ public final class ConnectionBudget {
 
     private void add(Protocol protocol, int count) {
         open += count;
-        heap.add(protocol == Protocol.HTTP ? 0 : (long) count * HEAP_BYTES);
+        heap.add((long) count * HEAP_BYTES);
         openGrpc += protocol == Protocol.GRPC ? count : 0;
     }
 
