@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SelectorManager;
@@ -32,7 +34,7 @@ final class BudgetedConnector extends ServerConnector {
     private static final long CONNECTION_BYTES = 12 << 10;
 
     private static final long TLS_BYTES = 8 << 10;
-    private static final Duration ADMISSION_RETRY = Duration.ofMillis(5);
+    private static final Duration ADMISSION_RETRY = Duration.ofMillis(50);
 
     private final HttpBudget budget;
     private final WrongPortLog wrongPorts;
@@ -82,6 +84,8 @@ final class BudgetedConnector extends ServerConnector {
     }
 
     private final class Admissions implements SelectorManager.AcceptListener {
+        private final Semaphore closes = new Semaphore(0);
+
         /** Blocks the acceptor until there is room, so that further clients wait in the kernel's accept queue. */
         @Override
         public void onAccepting(SelectableChannel channel) {
@@ -91,7 +95,8 @@ final class BudgetedConnector extends ServerConnector {
             try {
                 Optional<HttpBudget.Connection> charge = budget.tryConnect(bytes, acceptedNanos, eviction);
                 for (; charge.isEmpty(); charge = budget.tryConnect(bytes, acceptedNanos, eviction)) {
-                    Thread.sleep(ADMISSION_RETRY);
+                    // Room comes from a close, or from the end of a grace period.
+                    var _ = closes.tryAcquire(ADMISSION_RETRY.toMillis(), TimeUnit.MILLISECONDS);
                 }
                 admissions.put(channel, new Admission(charge.get(), eviction));
             } catch (InterruptedException stopping) {
@@ -110,6 +115,9 @@ final class BudgetedConnector extends ServerConnector {
             Admission admission = admissions.remove(channel);
             if (admission != null) {
                 admission.charge().close();
+                if (closes.hasQueuedThreads()) {
+                    closes.release();
+                }
             }
         }
     }
