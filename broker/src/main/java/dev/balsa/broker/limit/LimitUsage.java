@@ -22,6 +22,12 @@ public record LimitUsage(Limit limit, long used, long max, long rejections) {
         return limit.effect() == Limit.Effect.REJECTION && used >= max ? Level.EXHAUSTED : Level.WARNING;
     }
 
+    /** Returns the use of this limit's row in the heap budget instead, if that is nearer to rejecting. */
+    public LimitUsage orFuller(HeapAccount row) {
+        var shared = new LimitUsage(limit, row.usedBytes(), row.limitBytes(), rejections);
+        return (double) shared.used * max > (double) used * shared.max ? shared : this;
+    }
+
     /** Returns the state and the remedy, as a predicate whose subject is the broker. */
     public String describe() {
         String amounts = used + " of " + max + (limit.unit() == Limit.Unit.BYTES ? " bytes" : "");

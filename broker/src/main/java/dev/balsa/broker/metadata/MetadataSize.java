@@ -9,15 +9,22 @@ public final class MetadataSize {
 
     private static final int TOPIC_BYTES = 256;
     private static final int QUEUE_BYTES = 1 << 10;
+    /** The samples that health checks and metrics take of each partition of a queue. */
+    private static final int QUEUE_PARTITION_BYTES = 256;
+
     private static final int SECURITY_ENTRY_BYTES = 512;
     private static final int OPTION_BYTES = 128;
 
     private MetadataSize() {}
 
-    /** Visits every topic, ACL, user and quota. */
+    /** Visits every topic, queue, ACL, user and quota. */
     public static long of(MetadataImage image) {
-        long bytes = (long) PARTITION_BYTES * image.partitions().size()
-                + (long) QUEUE_BYTES * image.queues().all().size();
+        long bytes = (long) PARTITION_BYTES * image.partitions().size();
+        for (QueueImage queue : image.queues().all()) {
+            bytes += QUEUE_BYTES
+                    + (long) QUEUE_PARTITION_BYTES
+                            * image.topicOf(queue).partitions().size();
+        }
         for (TopicImage topic : image.topics().values()) {
             bytes += TOPIC_BYTES + of(topic.configs());
         }

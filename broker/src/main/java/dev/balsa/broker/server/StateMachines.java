@@ -220,8 +220,10 @@ final class StateMachines {
         limits.add(uploads.limit());
         limits.add(new LimitUsage(
                 Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0));
-        limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
-        limits.addAll(transactions.limits(settings.transactionTopicPartitions()));
+        limits.addAll(coordinators.limits(
+                settings.groupTopicPartitions(), context.heap().account(HeapUse.GROUPS)));
+        limits.addAll(transactions.limits(
+                settings.transactionTopicPartitions(), context.heap().account(HeapUse.TRANSACTIONS)));
         limits.addAll(controller.limits(
                 meter.hostedReplicas(), capacity(), context.heap().account(HeapUse.METADATA)));
         limits.add(context.heap().usage());

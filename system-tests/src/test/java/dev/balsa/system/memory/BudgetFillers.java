@@ -40,7 +40,7 @@ final class BudgetFillers implements AutoCloseable {
     /** Just below what a heap of 256 MiB allows. */
     static final int BATCH_BYTES = (16 << 20) - (8 << 10);
 
-    private static final int IDLE_GROUPS = 100;
+    private static final int IDLE_GROUPS = 32;
     private static final String SUBSCRIPTION = each(3_500, i -> "topics:'" + "t".repeat(240) + i + "'");
     private static final List<Integer> ALL_PARTITIONS =
             IntStream.range(0, WIDE_PARTITIONS).boxed().toList();
@@ -76,7 +76,6 @@ final class BudgetFillers implements AutoCloseable {
                         "SecurityService/CreateAcls",
                         each(1_000, i -> "acls" + LargestRequests.acl("u".repeat(200), n * 1_000 + i))));
         fillers.put(Limit.CONNECTIONS, _ -> addConnections());
-        fillers.put(Limit.HTTP_WAITING_CALLS, _ -> addWaitingCalls());
         fillers.put(Limit.TRANSACTION_MEMORY, this::addTransaction);
         fillers.put(
                 Limit.REPLICAS, n -> grpc.call("TopicService/CreateTopic", "name:'filler-" + n + "' partitions:50"));
@@ -85,6 +84,8 @@ final class BudgetFillers implements AutoCloseable {
                 _ -> grpc.call(
                         "FetchService/Fetch",
                         "session{}" + each(100, i -> "partitions{target{topic:'wide' partition:" + (100 + i) + "}}")));
+        // Last, since they wait for only half a minute.
+        fillers.put(Limit.HTTP_WAITING_CALLS, _ -> addWaitingCalls());
     }
 
     static String write(String topic, int valueBytes) {
@@ -257,7 +258,7 @@ final class BudgetFillers implements AutoCloseable {
                             .reason()
                             .equals("THROTTLED"));
         }
-        for (int number = 0; number < 5; number++) {
+        for (int number = 0; number < 2; number++) {
             int first = number * 1_000;
             untilAccepted(
                     "SecurityService/DeleteAcls",

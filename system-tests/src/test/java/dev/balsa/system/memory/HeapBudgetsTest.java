@@ -139,19 +139,19 @@ class HeapBudgetsTest {
                         .pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(1))
                         .pollInSameThread()
-                        .atMost(Duration.ofMinutes(3))
+                        .atMost(Duration.ofMinutes(2))
                         .until(fillers::step, String::isEmpty);
                 BrokerLimit heap = fillers.read().get(Limit.HEAP.id());
                 assertTrue(heap != null && heap.getUsed() > 0.8 * (double) heap.getMax(), () -> "the total is " + heap);
                 report("filled", broker, fillers);
 
                 storm.sendMixed(500);
-                report("all at once " + storm.outcomes(), broker, fillers);
+                report("all at once " + storm.outcomes() + storm.violations(), broker, fillers);
                 fillers.disconnect();
                 storm.sendMixed(12);
                 report("mixed " + storm.outcomes(), broker, fillers);
                 storm.sendCopies(40);
-                report("copies " + storm.outcomes(), broker, fillers);
+                report("copies " + storm.outcomes() + storm.violations(), broker, fillers);
                 Map<String, BrokerLimit> limits = fillers.read();
                 assertEquals(
                         List.of(),

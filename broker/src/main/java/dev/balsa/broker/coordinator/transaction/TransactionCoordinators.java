@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
@@ -38,16 +39,18 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
     }
 
     /** @param partitions of the transactions topic, which have equal shares of each limit */
-    public List<LimitUsage> limits(int partitions) {
+    public List<LimitUsage> limits(int partitions, HeapAccount heap) {
         TransactionSettings settings = dependencies.settings();
         return List.of(
                 rejections.usage(
                         Limit.TRANSACTIONAL_IDS,
                         fullest(replica -> replica.state().ids().sizes().count()) * partitions,
                         settings.maxIds() * partitions),
-                rejections.usage(
-                        Limit.TRANSACTION_MEMORY,
-                        fullest(replica -> replica.state().ids().sizes().activeBytes()) * partitions,
-                        settings.maxStateBytes() * partitions));
+                rejections
+                        .usage(
+                                Limit.TRANSACTION_MEMORY,
+                                fullest(replica -> replica.state().ids().sizes().activeBytes()) * partitions,
+                                settings.maxStateBytes() * partitions)
+                        .orFuller(heap));
     }
 }

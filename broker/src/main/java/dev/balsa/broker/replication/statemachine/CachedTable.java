@@ -252,7 +252,7 @@ public final class CachedTable<V> {
                 new Sizes(sizes.count(), evicted, sizes.bytes(), sizes.activeBytes(), idleBytes));
     }
 
-    private long sizeBytes(@Nullable V value) {
+    long sizeBytes(@Nullable V value) {
         return value == null ? 0 : weigher.sizeBytes(value);
     }
 

@@ -3,7 +3,6 @@ package dev.balsa.broker.replication.statemachine;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +20,9 @@ import org.slf4j.LoggerFactory;
 public final class TableSweep<V, Q> {
     private static final Logger LOG = LoggerFactory.getLogger(TableSweep.class);
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** Bounds the requests of a page, which may name every part of each value. */
+    private static final long MAX_PAGE_BYTES = 1 << 20;
+
     private static final long MIN_PAUSE_MS = 30_000;
     private static final long PAUSE_MS_PER_VALUE = 50;
     /** A large table keeps its values up to this fraction of the expiry time too long. */
@@ -77,7 +79,17 @@ public final class TableSweep<V, Q> {
     private String read(CachedTable<V> table, String start, Consumer<V> visitor) {
         try {
             List<String> names = table.namesAfter(start);
-            names.forEach(name -> Optional.ofNullable(table.get(name)).ifPresent(visitor));
+            long readBytes = 0;
+            for (String name : names) {
+                V value = table.get(name);
+                if (value != null) {
+                    visitor.accept(value);
+                    readBytes += table.sizeBytes(value);
+                }
+                if (readBytes >= MAX_PAGE_BYTES) {
+                    return name;
+                }
+            }
             return names.size() < CachedTable.PAGE_SIZE ? "" : names.getLast();
         } catch (CompletionException e) {
             LOG.debug("Ended an expiry pass, because the replica has stopped or installed a snapshot", e);

@@ -83,6 +83,16 @@ class ShareSessionsTest {
     }
 
     @Test
+    void principalLeavesRoomForTheSessionsOfOthers() throws FailureException {
+        assertThrows(FailureException.class, () -> {
+            for (int member = 0; member < 2_000; member++) {
+                sessions.begin(new Connection(), OWNER, request("m" + member, 0, 1));
+            }
+        });
+        sessions.begin(connection, Principal.user("other"), request("m", 0, 1));
+    }
+
+    @Test
     void anotherPrincipalReachesNeitherTheSessionNorItsRecords() throws FailureException {
         ShareSession.Turn own = sessions.begin(connection, OWNER, request("m", 0, 1));
         Principal other = Principal.user("other");

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
@@ -25,16 +26,18 @@ public final class Coordinators extends CoordinatorRegistry<GroupCoordinator, St
     }
 
     /** @param partitions of the group topic, which have equal shares of each limit */
-    public List<LimitUsage> limits(int partitions) {
+    public List<LimitUsage> limits(int partitions, HeapAccount heap) {
         GroupSettings settings = dependencies.settings();
         return List.of(
                 rejections.usage(
                         Limit.STORED_GROUPS,
                         fullest(replica -> replica.state().groups().sizes().bytes()) * partitions,
                         settings.maxStoredBytes() * partitions),
-                rejections.usage(
-                        Limit.GROUP_MEMORY,
-                        fullest(GroupCoordinator::usedBytes) * partitions,
-                        settings.maxStateBytes() * partitions));
+                rejections
+                        .usage(
+                                Limit.GROUP_MEMORY,
+                                fullest(GroupCoordinator::usedBytes) * partitions,
+                                settings.maxStateBytes() * partitions)
+                        .orFuller(heap));
     }
 }
