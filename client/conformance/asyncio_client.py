@@ -14,6 +14,7 @@ from unittest import mock
 import balsa
 from balsa import BalsaError, EndOffsetMismatchError, GroupOffsets, Record, TopicPartition, aio
 from harness import PATIENCE, equal
+from queues import counts
 from suite import numbers
 
 
@@ -285,6 +286,47 @@ async def test_cancelled_call_stops_retrying(_):
             await until(reached)
             await cancel(task)
         equal(await consumer.assignment(), set())
+
+
+def queue_of(t, api):
+    return api.QueueConsumer(topic=t.name, group=t.name, start="earliest", **t.cluster.python_options())
+
+
+@asynchronous
+async def test_queue_handler_that_exits_spares_the_others(t):
+    t.topic()
+    t.fill(["running", "exit"])
+    has_exited = asyncio.Event()
+
+    async def handle(delivery):
+        if delivery.record.value == b"exit":
+            has_exited.set()
+            sys.exit(3)
+        await has_exited.wait()
+
+    async with queue_of(t, aio) as queue:
+        with contextlib.suppress(SystemExit):
+            await queue.work(handle, concurrency=2)
+        (again,) = await queue.receive(2, wait=PATIENCE)
+    equal((again.record.value, again.delivery_count, counts(t).accepted), (b"exit", 2, 1))
+
+
+@asynchronous
+async def test_queue_worker_frees_records_while_its_event_loop_is_blocked(t):
+    t.topic()
+    t.fill(numbers(0, 4))
+    freed = []
+
+    async def handle(_):
+        while len(freed) < 3:
+            freed.extend(other.receive(3, wait=PATIENCE))
+        working.cancel()
+
+    with queue_of(t, balsa) as other:
+        async with queue_of(t, aio) as queue:
+            working = asyncio.create_task(queue.work(handle, concurrency=4))
+            await asyncio.wait([working])
+    equal([each.delivery_count for each in freed], [1, 1, 1])
 
 
 def test_exit_completes_a_cancelled_close_and_ignores_open_consumers(t):

@@ -1,6 +1,7 @@
 """Queues in every client. README.md describes the handler of the drivers' workers."""
 
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 
 from balsa._cluster import Cluster
 from balsa.v1 import config_pb2, queue_pb2
@@ -179,19 +180,15 @@ def test_queue_worker_returns_its_prefetched_records_when_it_stops(t):
     equal({each["delivery_count"] for each in receive(other, 27)}, {2})
 
 
-@needs_single_address
 def test_queue_worker_starts_no_expired_record(t):
     t.topic()
     configure(t, {"share.delivery.count.limit": 10, "share.record.lock.duration.ms": 2_000})
-    forward, options = t.port_forward()
-    queue = queue_of(t, **options)
+    queue = queue_of(t)
     other = prefetching_retries(t, queue, 30)
-    # The worker learns nothing more about its locks, and they expire while it is frozen.
-    forward.drop_responses = True
-    with t.driver.frozen():
+    with ThreadPoolExecutor() as pool, t.driver.frozen():
+        # The handler ends as soon as the process continues, before a renewal can reveal the expired locks.
+        pool.submit(queue.unblock)
         other.acknowledge(acknowledgements=[[each["receipt"], "accept"] for each in receive(other, 28)])
-    queue.unblock()
-    forward.recover()
     until(lambda: queue.progress()["lost"], "the worker reports the lock of the running record")
     equal([value for value, _ in shut_down(queue)["started"]], ["quick", "quick", "block"])
 

@@ -89,7 +89,9 @@ final class ProcessHandler implements QueueHandler {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "cannot start " + command.getFirst() + ": "
-                            + Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                            + String.valueOf(Objects.requireNonNullElse(e.getCause(), e)
+                                            .getMessage())
+                                    .strip(),
                     "the path of an executable file, or sh -c '...' for a shell command");
         }
     }
