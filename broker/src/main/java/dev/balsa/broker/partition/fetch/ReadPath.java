@@ -450,13 +450,16 @@ public final class ReadPath {
     // Reading
 
     private boolean isCompacted(ReadRequest request) {
-        return isCompacted(request.offset());
+        return request.offset()
+                < Math.max(log.compacted().endOffset(), producers.compaction().compactedOffset());
     }
 
-    /** Whether compaction has passed this offset, and so may have removed its record. */
-    public boolean isCompacted(long offset) {
+    /** Whether compaction may have removed this record. The rest of the compacted prefix holds unchanged copies. */
+    public boolean mayBeCompactedAway(long offset) {
         return offset
-                < Math.max(log.compacted().endOffset(), producers.compaction().compactedOffset());
+                < Math.max(
+                        log.compacted().prefix().cleanOffset(),
+                        producers.compaction().boundaryOffset());
     }
 
     /** Returns cached entries starting with the one that contains the offset, or none if it is not cached. */

@@ -160,7 +160,7 @@ final class DeadLetterPath {
 
     private void finishAbsent(RecordRange range) {
         long offset = range.firstOffset();
-        if (offset >= host.reads().startOffset() && !host.reads().isCompacted(offset)) {
+        if (offset >= host.reads().startOffset() && !host.reads().mayBeCompactedAway(offset)) {
             // Nothing has removed them, so their transaction was aborted.
             finish(range, RecordOutcome.DROPPED);
             return;
