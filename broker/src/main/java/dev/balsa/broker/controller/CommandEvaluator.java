@@ -132,7 +132,7 @@ final class CommandEvaluator {
                                 ? List.of(new MetadataRecord.StoreClaimed(claim))
                                 : List.of(),
                         new CommandResult.ClusterChanged());
-            case ControllerCommand.CreateQueue create -> QueueControl.create(image, create, topicIds);
+            case ControllerCommand.CreateQueue create -> QueueControl.create(image, create, topicIds, live);
             case ControllerCommand.DeleteQueues delete -> QueueControl.delete(image, delete.queueIds());
             case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
@@ -299,7 +299,7 @@ final class CommandEvaluator {
         }
         checkPartitionCount(settings, image, requested.partitions(), requested.partitions() - present);
         QueueControl.checkPartitions(
-                image, (long) image.queues().ofTopic(topic.id()).size() * (requested.partitions() - present));
+                image, (long) image.queues().ofTopic(topic.id()).size() * (requested.partitions() - present), live);
         List<MetadataRecord> records = placePartitions(image, topic, requested.partitions(), requested.assignments());
         CapacityCheck.require(image, records, live);
         return new CommandDecision(

@@ -151,7 +151,7 @@ public final class MetadataGroup implements Controller {
         List<LimitUsage> limits = new ArrayList<>(SecurityControl.limits(image.security(), rejections));
         limits.add(
                 rejections.usage(Limit.GROUP_OPTIONS, image.configuredGroups().size(), ConfigControl.MAX_GROUPS));
-        limits.addAll(QueueControl.limits(image, rejections));
+        limits.addAll(QueueControl.limits(image, capacity, rejections));
         limits.add(rejections.usage(Limit.METADATA_MEMORY, heap.usedBytes(), heap.limitBytes()));
         limits.add(rejections.usage(Limit.REPLICAS, hostedReplicas, capacity.maxReplicas()));
         limits.add(rejections.usage(

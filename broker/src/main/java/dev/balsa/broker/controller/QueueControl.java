@@ -6,6 +6,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
@@ -25,9 +26,16 @@ final class QueueControl {
     /** Bounds the start offsets in the metadata, and the states in the replicas. */
     static final int MAX_PARTITIONS = 100_000;
 
+    /**
+     * An idle queue takes about 3 KiB on a partition's leader. That may fill half of the heap for queue state, which is
+     * half of that for metadata, where a partition takes 1 KiB.
+     */
+    private static final int PARTITIONS_PER_QUEUE_PARTITION = 12;
+
     private QueueControl() {}
 
-    static CommandDecision create(MetadataImage image, ControllerCommand.CreateQueue request, Supplier<UUID> ids)
+    static CommandDecision create(
+            MetadataImage image, ControllerCommand.CreateQueue request, Supplier<UUID> ids, LiveBrokers live)
             throws FailureException {
         if (image.queues().get(request.group(), request.topicId()) != null) {
             return new CommandDecision(List.of(), new CommandResult.QueuesChanged(0));
@@ -47,7 +55,7 @@ final class QueueControl {
                     .failure(ErrorReason.INVALID_REQUEST, "the cluster has " + MAX_QUEUES + " queues already")
                     .toException();
         }
-        checkPartitions(image, topic.partitions().size());
+        checkPartitions(image, topic.partitions().size(), live);
         boolean isRedrive = ShareOptions.text(image, request.group(), GroupOptions.DEAD_LETTER_TOPIC)
                 .equals(topic.name());
         var queue = new QueueImage(newId(image, ids), request.group(), topic.id(), request.startOffsets(), isRedrive);
@@ -72,20 +80,30 @@ final class QueueControl {
     }
 
     /** @param added the number of new pairs of a queue and a partition */
-    static void checkPartitions(MetadataImage image, long added) throws FailureException {
-        if (partitions(image) + added > MAX_PARTITIONS) {
+    static void checkPartitions(MetadataImage image, long added, LiveBrokers live) throws FailureException {
+        long maxPartitions = image.brokers().keySet().stream()
+                .mapToLong(id -> maxPartitions(image, live.capacity(id)))
+                .min()
+                .orElse(MAX_PARTITIONS);
+        if (added > 0 && partitions(image) + added > maxPartitions) {
             throw Limit.QUEUE_PARTITIONS
                     .failure(
                             ErrorReason.INVALID_REQUEST,
-                            "all queues together may have " + MAX_PARTITIONS + " partitions")
+                            "all queues together may have " + maxPartitions + " partitions")
                     .toException();
         }
     }
 
-    static List<LimitUsage> limits(MetadataImage image, Rejections rejections) {
+    /** Assumes that the brokers have this capacity each, and lead equal shares. */
+    private static long maxPartitions(MetadataImage image, BrokerCapacity capacity) {
+        long perBroker = Math.max(1, capacity.maxPartitions() / PARTITIONS_PER_QUEUE_PARTITION);
+        return Math.min(MAX_PARTITIONS, perBroker * Math.max(1, image.brokers().size()));
+    }
+
+    static List<LimitUsage> limits(MetadataImage image, BrokerCapacity capacity, Rejections rejections) {
         return List.of(
                 rejections.usage(Limit.QUEUES, image.queues().all().size(), MAX_QUEUES),
-                rejections.usage(Limit.QUEUE_PARTITIONS, partitions(image), MAX_PARTITIONS));
+                rejections.usage(Limit.QUEUE_PARTITIONS, partitions(image), maxPartitions(image, capacity)));
     }
 
     private static long partitions(MetadataImage image) {

@@ -27,7 +27,10 @@ public enum Limit {
     QUOTAS(Unit.COUNT, Effect.NOTICE, "delete unused quotas, or use the default quota"),
     GROUP_OPTIONS(Unit.COUNT, Effect.NOTICE, "reset the options of unused groups, or set defaults for all brokers"),
     QUEUES(Unit.COUNT, Effect.REJECTION, "delete unused queues"),
-    QUEUE_PARTITIONS(Unit.COUNT, Effect.REJECTION, "delete unused queues, above all on topics with many partitions"),
+    QUEUE_PARTITIONS(
+            Unit.COUNT,
+            Effect.REJECTION,
+            "delete unused queues, above all on topics with many partitions, or raise the heap"),
     QUEUE_MEMORY(
             Unit.BYTES, Effect.NOTICE, "finish or reset the delayed and blocked records of queues, or raise the heap"),
     PRODUCERS(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.DeadLetterOwner;
@@ -232,6 +233,18 @@ class QueueControlTest {
         execute(new ControllerCommand.DeleteQueues(List.of(first.id())));
         assertRejected("limit queue-partitions", () -> create("wider", 0));
         create("work", 0);
+    }
+
+    @Test
+    void partitionsOfQueuesFollowTheHeap() throws FailureException {
+        createTopic("wide", 10);
+        create("wide", 0);
+        var live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(1_000, 120));
+        assertRejected("may have 10 partitions", () -> QueueControl.checkPartitions(image, 1, live));
+        register(2, Map.of());
+        live.onCapacityReported(2, new BrokerCapacity(1_000, 1_200));
+        QueueControl.checkPartitions(image, 10, live);
+        assertRejected("may have 20 partitions", () -> QueueControl.checkPartitions(image, 11, live));
     }
 
     private static void assertRejected(String expected, Executable action) {

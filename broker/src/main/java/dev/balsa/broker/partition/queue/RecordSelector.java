@@ -99,8 +99,9 @@ final class RecordSelector {
             long limit = Math.min(maxRecords, freeLocks());
             RecordRange range = keys == null ? working.firstAvailable() : firstReady(keys, limit);
             if (range == null) {
-                boolean hasUnreadKeys = keys != null && state.ceiling(keys.endOffset()) != null;
-                if (!(keys != null && hasUnreadKeys ? readKeys(keys) : advance())) {
+                boolean hasMoved =
+                        (keys != null && state.ceiling(keys.endOffset()) != null) ? readKeys(keys) : advance();
+                if (!hasMoved) {
                     return null;
                 }
                 continue;

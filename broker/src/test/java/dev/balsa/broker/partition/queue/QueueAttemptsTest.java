@@ -32,9 +32,7 @@ class QueueAttemptsTest {
     }
 
     private List<Long> deadLetters() {
-        return queue.attempts.stream()
-                .map(attempt -> attempt.letter().offset())
-                .toList();
+        return queue.attempts.stream().map(attempt -> attempt.letter().offset()).toList();
     }
 
     @ParameterizedTest
