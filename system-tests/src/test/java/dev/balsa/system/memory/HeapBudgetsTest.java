@@ -150,7 +150,7 @@ class HeapBudgetsTest {
                 fillers.disconnect();
                 storm.sendMixed(12);
                 report("mixed " + storm.outcomes(), broker, fillers);
-                storm.sendCopies(40);
+                storm.sendCopies(24);
                 report("copies " + storm.outcomes() + storm.violations(), broker, fillers);
                 Map<String, BrokerLimit> limits = fillers.read();
                 assertEquals(

@@ -1,5 +1,7 @@
 package dev.balsa.system.memory;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,6 +56,7 @@ final class LargestKafkaRequests {
     private final ApiKeys key;
     private final Shape shape;
     private final Uuid topicId;
+    private final Map<String, Map<String, Boolean>> matches = new HashMap<>();
 
     private LargestKafkaRequests(ApiKeys key, Shape shape, Uuid topicId) {
         this.key = key;
@@ -92,6 +95,11 @@ final class LargestKafkaRequests {
         return struct;
     }
 
+    /** Remembers the result, since it is needed for millions of fields. */
+    private boolean matches(String name, String regex) {
+        return matches.computeIfAbsent(regex, _ -> new HashMap<>()).computeIfAbsent(name, _ -> name.matches(regex));
+    }
+
     private static int fields(Type type) {
         if (type instanceof Schema schema) {
             return Arrays.stream(schema.fields())
@@ -112,7 +120,7 @@ final class LargestKafkaRequests {
         if (!type.isArray()) {
             boolean isNull = isOptional
                     && (name.endsWith("_filter")
-                            || name.matches("transactional_id.*|.*instance_id|.*regex|server_assignor"));
+                            || matches(name, "transactional_id.*|.*instance_id|.*regex|server_assignor"));
             return isNull ? null : scalar(name, (Type.DocumentedType) type, number);
         }
         boolean isLong = shape == Shape.DEEP ? depth == 1 : shape != Shape.ALL && depth == 0;
@@ -122,16 +130,16 @@ final class LargestKafkaRequests {
         Type element = type.arrayElementType().orElseThrow();
         int length = isLong
                 ? Math.min(MAX_ARRAY_LENGTH, MAX_FIELDS / 2 / siblingLists / fields(element))
-                : name.matches(".*filters?|forgotten.*") && depth == 0 ? 0 : 1;
+                : matches(name, ".*filters?|forgotten.*") && depth == 0 ? 0 : 1;
         return IntStream.range(0, length)
                 .mapToObj(i -> value(name, element, depth + 1, isLong && shape != Shape.REPEATED ? i : number, 1))
                 .toArray();
     }
 
     private Object scalar(String name, Type.DocumentedType type, int number) {
-        return switch (type.typeName().replaceAll("COMPACT_|NULLABLE_", "")) {
+        return switch (type.typeName().replace("COMPACT_", "").replace("NULLABLE_", "")) {
             case "BOOLEAN" -> name.startsWith("include") || name.equals("validate_only");
-            case "INT8" -> (byte) (name.equals("resource_type") ? 2 : name.matches("isolation_level|key_type") ? 0 : 1);
+            case "INT8" -> (byte) (name.equals("resource_type") ? 2 : matches(name, "isolation_level|key_type") ? 0 : 1);
             case "INT16" -> (short) (name.endsWith("epoch") ? 0 : 1);
             case "INT32" -> integer(name, number);
             case "UINT16" -> 9093;
@@ -152,14 +160,14 @@ final class LargestKafkaRequests {
         if (name.endsWith("_ms")) {
             return name.contains("wait") ? 100 : 6_000;
         }
-        if (name.matches(".*max_bytes|max_records|batch_size|response_partition_limit")) {
+        if (matches(name, ".*max_bytes|max_records|batch_size|response_partition_limit")) {
             return Integer.MAX_VALUE;
         }
-        if (name.matches("replica_id|.*leader_epoch|generation_id.*")) {
+        if (matches(name, "replica_id|.*leader_epoch|generation_id.*")) {
             return -1;
         }
         // Writing to every partition would only measure the file system.
-        return name.matches("partitions?|partition_index(es)?|index")
+        return matches(name, "partitions?|partition_index(es)?|index")
                 ? (key == ApiKeys.PRODUCE ? number % 50 : number)
                 : 0;
     }
@@ -168,7 +176,7 @@ final class LargestKafkaRequests {
         if (REMOVING.contains(key)) {
             return "absent-" + number;
         }
-        if (name.matches("group_ids?|groups")) {
+        if (matches(name, "group_ids?|groups")) {
             return key.name.contains("Share") ? "workers" : "idle-" + number;
         }
         if (name.startsWith("transactional_id")) {
