@@ -1,5 +1,6 @@
 package dev.balsa.kafka.protocol;
 
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.function.IntConsumer;
 import org.apache.kafka.common.errors.InvalidRequestException;
@@ -16,10 +17,16 @@ public final class BoundedReader implements Readable {
     private static final int MAX_FIELDS = 400_000;
     private static final int BYTES_PER_FIELD = 32;
 
+    private static final int FIELDS_PER_CPU_CHECK = 256;
+    private static final long BASE_CPU_NANOS = 200_000_000;
+    /** About fifty times what a field takes. */
+    private static final long CPU_NANOS_PER_FIELD = 5_000;
+
     private final ByteBufferAccessor input;
     private final @Nullable IntConsumer skippedRecords;
     private int maxArrayLength = MAX_ARRAY_LENGTH;
     private int fields;
+    private long startCpuNanos;
 
     public BoundedReader(ByteBuffer buffer) {
         this(buffer, null);
@@ -45,7 +52,23 @@ public final class BoundedReader implements Readable {
         if (++fields > MAX_FIELDS) {
             throw new InvalidRequestException("the request has more than " + MAX_FIELDS + " fields");
         }
+        if (fields % FIELDS_PER_CPU_CHECK == 0) {
+            checkCpuTime();
+        }
         return input;
+    }
+
+    /**
+     * The decoders keep some lists in hash tables, where equal keys take far more than linear time on the network
+     * thread. The reader cannot tell which fields are keys, so it limits the time instead.
+     */
+    private void checkCpuTime() {
+        long cpuNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        if (fields == FIELDS_PER_CPU_CHECK) {
+            startCpuNanos = cpuNanos;
+        } else if (cpuNanos - startCpuNanos > BASE_CPU_NANOS + CPU_NANOS_PER_FIELD * fields) {
+            throw new InvalidRequestException("the request takes too long to decode; name each topic, partition or resource once");
+        }
     }
 
     /** The decoders call this only to check the length of an array. */
