@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargestKafkaRequests {
     private static final int MAX_ARRAY_LENGTH = 20_000;
+    private static final int MAX_REPETITIONS = 500;
     /** Below the broker's limit of 400,000 for the decoder's reads, of which a field takes up to two. */
     private static final int MAX_FIELDS = 130_000;
 
@@ -45,7 +46,7 @@ final class LargestKafkaRequests {
     enum Shape {
         /** Optional lists and filters are null, which selects everything. */
         ALL,
-        /** The outer list names one thing as often as it can. */
+        /** The outer list names one thing many times. */
         REPEATED,
         /** The outer list names as many things as it can. */
         DISTINCT,
@@ -95,6 +96,11 @@ final class LargestKafkaRequests {
         return struct;
     }
 
+    /** More equal names run into the limit on the time to decode a request, which one API shows for all. */
+    private int maxLength() {
+        return shape == Shape.REPEATED && key != ApiKeys.ALTER_CONFIGS ? MAX_REPETITIONS : MAX_ARRAY_LENGTH;
+    }
+
     /** Remembers the result, since it is needed for millions of fields. */
     private boolean matches(String name, String regex) {
         return matches.computeIfAbsent(regex, _ -> new HashMap<>()).computeIfAbsent(name, _ -> name.matches(regex));
@@ -129,7 +135,7 @@ final class LargestKafkaRequests {
         }
         Type element = type.arrayElementType().orElseThrow();
         int length = isLong
-                ? Math.min(MAX_ARRAY_LENGTH, MAX_FIELDS / 2 / siblingLists / fields(element))
+                ? Math.min(maxLength(), MAX_FIELDS / 2 / siblingLists / fields(element))
                 : matches(name, ".*filters?|forgotten.*") && depth == 0 ? 0 : 1;
         return IntStream.range(0, length)
                 .mapToObj(i -> value(name, element, depth + 1, isLong && shape != Shape.REPEATED ? i : number, 1))
@@ -182,6 +188,6 @@ final class LargestKafkaRequests {
         if (name.startsWith("transactional_id")) {
             return "open-" + number;
         }
-        return number == 0 || shape == Shape.DEEP ? "wide" : "absent-" + number;
+        return number == 0 ? "wide" : "absent-" + number;
     }
 }
