@@ -67,7 +67,8 @@ public final class BoundedReader implements Readable {
         if (fields == FIELDS_PER_CPU_CHECK) {
             startCpuNanos = cpuNanos;
         } else if (cpuNanos - startCpuNanos > BASE_CPU_NANOS + CPU_NANOS_PER_FIELD * fields) {
-            throw new InvalidRequestException("the request takes too long to decode; name each topic, partition or resource once");
+            throw new InvalidRequestException(
+                    "the request takes too long to decode; name each topic, partition or resource once");
         }
     }
 

@@ -83,7 +83,8 @@ final class BudgetFillers implements AutoCloseable {
                 Limit.FETCH_SESSIONS,
                 _ -> grpc.call(
                         "FetchService/Fetch",
-                        "no_forward:true session{}" + each(100, i -> "partitions{target{topic:'wide' partition:" + (100 + i) + "}}")));
+                        "no_forward:true session{}"
+                                + each(100, i -> "partitions{target{topic:'wide' partition:" + (100 + i) + "}}")));
         // Last, since they wait for only half a minute.
         fillers.put(Limit.HTTP_WAITING_CALLS, _ -> addWaitingCalls());
     }

@@ -1,11 +1,11 @@
 package dev.balsa.system.memory;
 
-import java.util.HashMap;
-import java.util.Map;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -145,7 +145,8 @@ final class LargestKafkaRequests {
     private Object scalar(String name, Type.DocumentedType type, int number) {
         return switch (type.typeName().replace("COMPACT_", "").replace("NULLABLE_", "")) {
             case "BOOLEAN" -> name.startsWith("include") || name.equals("validate_only");
-            case "INT8" -> (byte) (name.equals("resource_type") ? 2 : matches(name, "isolation_level|key_type") ? 0 : 1);
+            case "INT8" ->
+                (byte) (name.equals("resource_type") ? 2 : matches(name, "isolation_level|key_type") ? 0 : 1);
             case "INT16" -> (short) (name.endsWith("epoch") ? 0 : 1);
             case "INT32" -> integer(name, number);
             case "UINT16" -> 9093;
