@@ -49,6 +49,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** The conformance driver of the Java client. See client/conformance/README.md. */
 public final class Driver {
@@ -379,7 +380,8 @@ public final class Driver {
                 case "reject" -> throw new RejectException("it is invalid");
                 case "retry" -> throw new RetryAfterException(Duration.ofHours(1), "it is early");
                 case "block" -> unblocked.await();
-                case "slow" -> Thread.sleep(200);
+                // Stands for the work of an application.
+                case "slow" -> LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
                 case "crash" -> Runtime.getRuntime().halt(1);
                 case "unusual" -> throw new AssertionError("€".repeat(500));
                 case "unprintable" ->

@@ -4,10 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.limit.HeapAccount;
 import org.junit.jupiter.api.Test;
 
 class UncommittedBytesTest {
-    private final UncommittedBytes bytes = new UncommittedBytes(1_000);
+    private final UncommittedBytes bytes = new UncommittedBytes(HeapAccount.fixed(1_000));
 
     /** Acquires as many bytes as one partition may hold. */
     private long fill(long ownBytes) {
