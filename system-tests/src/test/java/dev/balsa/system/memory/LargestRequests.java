@@ -72,12 +72,12 @@ final class LargestRequests {
             add("ProduceService/ProduceStream", writes);
         }
         addEmpty("ProduceService", "InitProducer");
-        add("FetchService/Fetch", "max_bytes:2147483647" + each(20_000, i -> "partitions{target" + partition(i) + "}"));
+        add("FetchService/Fetch", "max_bytes:33554432" + each(20_000, i -> "partitions{target" + partition(i) + "}"));
         for (String format : List.of("RECORDS", "ENCODED")) {
             add(
                     "FetchService/Fetch",
                     "format:RECORD_FORMAT_" + format
-                            + " max_bytes:2147483647 partitions{target{topic:'large'} max_bytes:2147483647}");
+                            + " max_bytes:33554432 partitions{target{topic:'large'} max_bytes:33554432}");
             add("FetchService/Subscribe", "format:RECORD_FORMAT_" + format + " target{topic:'large'} earliest:true");
         }
         add("FetchService/Fetch", "format:RECORD_FORMAT_RECORDS partitions{target{topic:'compressed'}}");

@@ -147,7 +147,9 @@ final class RequestStorm implements AutoCloseable {
 
     private int sendHttp(LargestRequests.Request request) throws InterruptedException {
         MethodDescriptor<?, ?> method = TextCalls.method(request.method());
-        if (method.getType() != MethodDescriptor.MethodType.UNARY || request.bytes().length > MAX_HTTP_BODY_BYTES) {
+        if (!method.getFullMethodName().startsWith("balsa.")
+                || method.getType() != MethodDescriptor.MethodType.UNARY
+                || request.bytes().length > MAX_HTTP_BODY_BYTES) {
             return 0;
         }
         boolean isJson = request.bytes().length == 0;
