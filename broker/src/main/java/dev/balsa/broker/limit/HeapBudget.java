@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class HeapBudget {
     /** What an empty broker needs. */
     private static final long BASE_BYTES = 24L << 20;
+    /** A few threads can each hold a copy of a large batch, which a sixth of a small heap has no room for. */
+    private static final long MIN_SPARE_BYTES = 96L << 20;
 
     /** A batch has copies in its request, in the log and in responses, and several batches are in flight. */
     public static final int HEAP_PER_BATCH = 16;
@@ -28,7 +30,8 @@ public final class HeapBudget {
     /** @param configuredMaxBytes replaces the maximums of rows, which leaves the total as it is */
     public HeapBudget(long heapBytes, Map<HeapUse, Long> configuredMaxBytes) {
         // The last sixth is for the garbage collector, and for what a thread holds during one task.
-        totalBytes = Math.max(heapBytes - BASE_BYTES, heapBytes / 2) / 6 * 5;
+        long spareBytes = Math.max(BASE_BYTES + (heapBytes - BASE_BYTES) / 6, MIN_SPARE_BYTES);
+        totalBytes = Math.max(heapBytes - spareBytes, heapBytes / 8 * 5);
         maxBatchBytes = heapBytes / HEAP_PER_BATCH;
         unclaimedBytes.set(totalBytes);
         for (HeapUse use : HeapUse.values()) {

@@ -518,8 +518,16 @@ public final class ReadPath {
         long compactedOffset = log.compacted().endOffset();
         inBackground(
                 coldReads.forOffset(log, request.offset()),
-                () -> log.readFromOffset(request.offset(), scanBytes),
-                entries -> onColdRead(request, entries, compactedOffset),
+                () -> readInTurn(request.offset(), scanBytes),
+                found -> found.ifPresentOrElse(
+                        entries -> {
+                            boolean isLarge = isLarge(entries);
+                            onColdRead(request, entries, compactedOffset);
+                            if (isLarge) {
+                                coldReads.largeReads().end();
+                            }
+                        },
+                        () -> read(request)),
                 problem -> {
                     // Retention may have deleted the segment meanwhile, which is not corruption.
                     Failure rejection = checkReadable(request);
@@ -531,6 +539,23 @@ public final class ReadPath {
                     }
                 },
                 failure -> fail(request, failure));
+    }
+
+    /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
+    private Optional<StoredEntries> readInTurn(long offset, int scanBytes) throws IOException {
+        StoredEntries entries = log.readFromOffset(offset, scanBytes);
+        if (isLarge(entries)
+                && !coldReads.largeReads().tryTake(coldReads.remote().clock().nanos())) {
+            entries.close();
+            return Optional.empty();
+        }
+        return Optional.of(entries);
+    }
+
+    /** Only the first batch can exceed what a request has asked for. */
+    private static boolean isLarge(StoredEntries entries) {
+        return !entries.list().isEmpty()
+                && entries.list().getFirst().payload().remaining() > LargeReadTurn.MAX_REGULAR_BYTES;
     }
 
     /** Checks again, because the process may have been paused during the read. */

@@ -13,8 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param remote for tiered records; null if none can be read
  */
 public record ReadPools(
-        Executor general, Executor backlog, @Nullable RemoteCache remote) {
+        Executor general, Executor backlog, @Nullable RemoteCache remote, LargeReadTurn largeReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
+
+    public ReadPools(Executor general, Executor backlog, @Nullable RemoteCache remote) {
+        this(general, backlog, remote, new LargeReadTurn());
+    }
 
     public ReadPools(Executor general, Executor backlog) {
         this(general, backlog, null);
