@@ -433,6 +433,11 @@ public final class OffsetApi {
 
     /** Covers the topics that the principal may describe; the caller has authorized the group. */
     CompletableFuture<GetGroupLagResponse> measureLag(
+            Access access, Group group, Set<String> topicNames, long deadlineNanos) {
+        return Futures.attempt(() -> findPositions(access, group, topicNames, deadlineNanos));
+    }
+
+    private CompletableFuture<GetGroupLagResponse> findPositions(
             Access access, Group group, Set<String> topicNames, long deadlineNanos) throws FailureException {
         // The result must not retain the group.
         String name = group.name();
