@@ -2,6 +2,7 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
