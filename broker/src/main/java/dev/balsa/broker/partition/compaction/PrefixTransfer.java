@@ -99,7 +99,7 @@ final class PrefixTransfer implements AutoCloseable {
      */
     boolean accept(PrefixChunk chunk) throws IOException {
         // A peer that has cleaned less could return values whose tombstones this replica has removed.
-        if (chunk.cleanOffset() < own.cleanOffset() || !continuesAtOffset(chunk)) {
+        if (Math.max(chunk.cleanOffset(), chunk.startOffset()) < own.cleanOffset() || !continuesAtOffset(chunk)) {
             return false;
         }
         long tombstoneOffset = Math.min(chunk.tombstoneOffset(), chunk.nextOffset());

@@ -207,11 +207,17 @@ final class QueueDecider {
         };
     }
 
-    private static boolean holds(long holder, ShareAck ack, RecordRange range) {
+    private boolean holds(long holder, ShareAck ack, RecordRange range) {
         RecordRange.Lock lock = range.lastLock();
         if (lock == null
                 || lock.acquisitionId() == 0
                 || (ack.type().keepsLock() && range.status() != RecordStatus.ACQUIRED)) {
+            return false;
+        }
+        // An expired lock has given up the memory that splitting its range takes.
+        if (range.status() != RecordStatus.ACQUIRED
+                && Objects.requireNonNull(state.ceiling(range.firstOffset())).size() > range.size()
+                && working.chargedShare().isExceeded()) {
             return false;
         }
         return ack.acquisitionId() == ShareAck.BY_HOLDER

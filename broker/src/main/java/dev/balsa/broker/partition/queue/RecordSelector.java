@@ -54,7 +54,7 @@ final class RecordSelector {
         return state.count(RecordStatus.DELAYED) + state.count(RecordStatus.DEAD_LETTERING);
     }
 
-    /** How many records may have their first delivery. Later deliveries have their memory reserved. */
+    /** How many records may be locked, apart from retries that are a range of their own already. */
     private long deliveryRoom() {
         StateShares.Share share = working.chargedShare();
         return Math.max(
@@ -106,7 +106,10 @@ final class RecordSelector {
                 }
                 continue;
             }
-            if (range.deliveryCount() == 0) {
+            if (range.deliveryCount() == 0
+                    || Objects.requireNonNull(state.ceiling(range.firstOffset()))
+                                    .size()
+                            > 1) {
                 limit = Math.min(limit, deliveryRoom());
                 if (limit <= 0) {
                     isShortOfMemory = true;

@@ -4,6 +4,7 @@ import dev.balsa.broker.partition.queuestate.QueueChange;
 import dev.balsa.broker.partition.queuestate.QueueState;
 import dev.balsa.broker.partition.queuestate.RecordOutcome;
 import dev.balsa.broker.partition.queuestate.RecordRange;
+import dev.balsa.broker.partition.queuestate.RecordStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,7 +25,7 @@ final class WorkingState {
     private static final int MAX_DEFERRED = 100;
 
     /**
-     * An acknowledgement cannot be rejected for lack of memory. So each delivered record reserves what it takes as a
+     * An acknowledgement cannot be rejected for lack of memory. So each locked record reserves what it takes as a
      * range of its own with a short cause, in this copy and in the committed state.
      */
     static final int RESERVED_BYTES = 512;
@@ -46,7 +47,7 @@ final class WorkingState {
     private boolean mustCommit;
     private long changedBytes;
 
-    /** The delivered records that share a range with an earlier one. */
+    /** The locked records that share a range with an earlier one. */
     private long reservedRecords;
 
     /** No lock that was granted without key order ends after this offset. */
@@ -73,7 +74,7 @@ final class WorkingState {
         } else {
             index.remove(range);
         }
-        if (range.deliveryCount() > 0) {
+        if (range.status() == RecordStatus.ACQUIRED) {
             reservedRecords += (isAdded ? 1 : -1) * (range.size() - 1);
         }
     }

@@ -63,6 +63,23 @@ class StateSharesTest {
     }
 
     @Test
+    void expiredLocksGiveTheirReservationBackAndCannotExceedTheBudgetLater() {
+        configure(UNORDERED);
+        queue.produce("a".repeat(5_000));
+        List<List<Receipt>> held = new ArrayList<>();
+        for (long id = 0; id < QUEUES; id++) {
+            held.add(receive(id, "", 5_000));
+            queue.advanceMs(QueueFixture.LOCK_MS);
+        }
+        assertTrue(memory.state.freeBytes() > FREE_BYTES * 0.9, memory.state.freeBytes() + " bytes are free");
+        for (int id = 0; id < QUEUES; id++) {
+            postpone(id, held.get(id));
+            postpone(id, receive(id, "", 5_000));
+        }
+        assertTrue(memory.state.freeBytes() > -FREE_BYTES / 5, memory.state.freeBytes() + " bytes are free");
+    }
+
+    @Test
     void manyQueuesOfOnePrincipalLeaveRoomForAnother() {
         configure(UNORDERED);
         queue.produce("a".repeat(5_000));
