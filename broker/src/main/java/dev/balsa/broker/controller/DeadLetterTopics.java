@@ -26,15 +26,18 @@ final class DeadLetterTopics {
 
     private DeadLetterTopics() {}
 
-    /** Records who has set the dead-letter topic in a group's new options. Repeating its name takes it over. */
+    /** Records who has set the dead-letter topic or a failure option. Repeating a value takes it over. */
     static void updateOwner(ControllerCommand.AlterConfigs request, Map<String, String> options) {
-        if (request.changes().stream().anyMatch(change -> change.name().equals(OPTION))) {
-            options.remove(DeadLetterOwner.KEY);
-            DeadLetterOwner caller = request.caller();
-            if (caller != null && !options.getOrDefault(OPTION, "").isEmpty()) {
-                options.put(DeadLetterOwner.KEY, caller.encode());
-            }
-        }
+        DeadLetterOwner caller = request.caller();
+        request.changes().stream()
+                .map(change -> change.name())
+                .filter(name -> name.equals(OPTION) || DeadLetterOwner.FAILURE_OPTIONS.contains(name))
+                .forEach(name -> {
+                    options.remove(DeadLetterOwner.keyOf(name));
+                    if (caller != null && !options.getOrDefault(name, "").isEmpty()) {
+                        options.put(DeadLetterOwner.keyOf(name), caller.encode());
+                    }
+                });
     }
 
     /**

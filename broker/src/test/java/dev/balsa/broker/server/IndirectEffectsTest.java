@@ -102,6 +102,10 @@ class IndirectEffectsTest {
                         READ,
                         SOURCE,
                         scene -> scene.createQueue().choose(ADMIN).set(scene.user, option[0], option[1]))));
+        attempts.add(new Attempt("share.delivery.count.limit", "before the queue exists", READ, SOURCE, scene -> {
+            assertTrue(scene.choose(ADMIN).set(scene.user, "share.delivery.count.limit", "2"));
+            return scene.createQueue().reject(ADMIN).hasDeadLetter();
+        }));
         attempts.add(new Attempt(
                 "Acknowledge",
                 "of another's receipt",

@@ -32,11 +32,39 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
         }
         DeadLetterOwner owner = DeadLetterOwner.of(image, origin.group())
                 .orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
-        var context = new OwnerContext(new Principal(owner.principal(), /* credentialId= */ 0), owner.host(), memory);
+        RequestContext context = contextOf(owner);
         Access access = accessControl.of(context);
         require(access, AclOperation.READ, origin.topic());
         require(access, AclOperation.WRITE, target);
+        for (String option : DeadLetterOwner.FAILURE_OPTIONS) {
+            DeadLetterOwner author =
+                    DeadLetterOwner.of(image, origin.group(), option).orElse(owner);
+            if (!author.equals(owner)) {
+                requireNoLeak(author, option, origin.topic(), target);
+            }
+        }
         return context;
+    }
+
+    private RequestContext contextOf(DeadLetterOwner client) {
+        return new OwnerContext(new Principal(client.principal(), /* credentialId= */ 0), client.host(), memory);
+    }
+
+    /** Short locks or a low delivery limit can send all records to where their author can read them. */
+    private void requireNoLeak(DeadLetterOwner author, String option, String source, String target)
+            throws FailureException {
+        Access access = accessControl.of(contextOf(author));
+        Resource resource = Resource.topic(source);
+        if (access.allows(AclOperation.READ, Resource.topic(target)) && !access.allows(AclOperation.READ, resource)) {
+            throw Failure.of(
+                            resource.type().denial(),
+                            "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
+                                    + option
+                                    + ", may read the dead letters but is not allowed the operation READ on topic "
+                                    + TopicName.quoted(source)
+                                    + "; allow it with `balsa acl add`, or set that option again as another principal")
+                    .toException();
+        }
     }
 
     /** Health reports a denial. The audit log does not, because the retries would crowd out those of clients. */

@@ -544,8 +544,7 @@ public final class ReadPath {
     /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
     private Optional<StoredEntries> readInTurn(long offset, int scanBytes) throws IOException {
         StoredEntries entries = log.readFromOffset(offset, scanBytes);
-        if (isLarge(entries)
-                && !coldReads.largeReads().tryTake(coldReads.remote().clock().nanos())) {
+        if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();
             return Optional.empty();
         }
