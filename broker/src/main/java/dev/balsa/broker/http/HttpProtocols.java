@@ -133,7 +133,7 @@ final class HttpProtocols {
     }
 
     private static final class Http2 extends HTTP2CServerConnectionFactory {
-        /** What a session and its header tables take more than an HTTP/1.1 connection. */
+        /** The heap of an HTTP/2 session and its header tables, beyond that of an HTTP/1.1 connection. */
         private static final long SESSION_BYTES = 8 << 10;
 
         /** Measured, with a waiting call and without headers. */

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * from the heap. Thread-safe.
  */
 public final class HeapBudget {
-    /** What an empty broker needs. */
+    /** The heap that a broker without partitions or clients uses. */
     private static final long BASE_BYTES = 24L << 20;
     /** A few threads can each hold a copy of a large batch, which a sixth of a small heap has no room for. */
     private static final long MIN_SPARE_BYTES = 96L << 20;
@@ -64,7 +64,7 @@ public final class HeapBudget {
         return totalBytes;
     }
 
-    /** What the rows use, each counted with at least its guaranteed part. */
+    /** The bytes in use by all rows, each counted with at least its guaranteed part. */
     public long claimedBytes() {
         return totalBytes - unclaimedBytes.get();
     }

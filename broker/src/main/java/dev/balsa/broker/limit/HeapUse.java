@@ -76,7 +76,7 @@ public enum HeapUse {
         return kind;
     }
 
-    /** What the row holds, for the documentation. */
+    /** Describes the contents of the row, for the documentation. */
     public String description() {
         return description;
     }

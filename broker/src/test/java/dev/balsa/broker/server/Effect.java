@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What a call or an option can make a broker read, write or delete. Every call and every option has one. */
+/** Classifies each call and option by the data that it can make a broker read, write or delete. */
 enum Effect {
     /** Touches no records, or only decides when and in which form their rightful readers and writers get them. */
     NONE,

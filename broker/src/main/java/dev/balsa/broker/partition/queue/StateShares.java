@@ -31,7 +31,7 @@ final class StateShares {
         });
     }
 
-    /** What one queue holds in one partition that this broker leads. Each instance belongs to one thread. */
+    /** The memory of one queue in one partition that this broker leads. Each instance belongs to one thread. */
     final class Share {
         private final long queueId;
         private String principal = "";
