@@ -46,7 +46,7 @@ final class ApiCall {
     /** Parsing holds a string as characters in a growing buffer, and copies it once more for each level. */
     private static final int PARSING_FACTOR = 5;
 
-    /** The API method and options that the request line and the headers select. */
+    /** The API method and the framing that the request line and the headers select. */
     record Route(BrokerAccess broker, MethodDescriptor method, Framing framing) {}
 
     private enum Phase {
