@@ -4,10 +4,15 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.queue.DeadLetterWriter;
 import dev.balsa.broker.api.queue.Demand;
+import dev.balsa.broker.api.queue.MemberPause;
 import dev.balsa.broker.api.queue.QueueApi;
+import dev.balsa.broker.api.queue.ShareFetchApi;
+import dev.balsa.broker.api.queue.ShareMember;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.internal.v1.AcquireRecordsResponse;
 import dev.balsa.proto.internal.v1.AppendDeadLettersResponse;
+import dev.balsa.proto.internal.v1.PauseMemberRequest;
+import dev.balsa.proto.internal.v1.PauseMemberResponse;
 import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.internal.v1.UndoDeliveriesResponse;
 import dev.balsa.proto.internal.v1.WatchQueueResponse;
@@ -19,7 +24,8 @@ public final class QueueDeliveryService {
     private QueueDeliveryService() {}
 
     /** Returns the service, for the peer listener only. */
-    public static ServerServiceDefinition of(BrokerIdentity identity, QueueApi api, DeadLetterWriter deadLetters) {
+    public static ServerServiceDefinition of(
+            BrokerIdentity identity, QueueApi api, ShareFetchApi shareFetch, DeadLetterWriter deadLetters) {
         return new ServiceBuilder(QueueDeliveryServiceGrpc.getServiceDescriptor(), identity)
                 .add(
                         QueueDeliveryServiceGrpc.getAcquireRecordsMethod(),
@@ -54,6 +60,21 @@ public final class QueueDeliveryService {
                                         ByteStrings.view(request.getBatch()),
                                         request.getAllowanceBytes())
                                 .thenApply(_ -> AppendDeadLettersResponse.getDefaultInstance()))
+                .add(
+                        QueueDeliveryServiceGrpc.getPauseMemberMethod(),
+                        (_, request) -> shareFetch
+                                .pauseForPeer(pause(request))
+                                .thenApply(isReady -> PauseMemberResponse.newBuilder()
+                                        .setReady(isReady)
+                                        .build()))
                 .build();
+    }
+
+    private static MemberPause pause(PauseMemberRequest request) {
+        return new MemberPause(
+                new ShareMember(request.getGroup(), request.getPrincipal(), request.getMemberId()),
+                request.getBrokerId(),
+                request.getSequence(),
+                request.getPaused());
     }
 }

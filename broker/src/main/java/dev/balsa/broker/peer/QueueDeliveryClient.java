@@ -6,10 +6,14 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.queue.DeadLetterWriter;
 import dev.balsa.broker.api.queue.DeliveryPeers;
 import dev.balsa.broker.api.queue.Demand;
+import dev.balsa.broker.api.queue.LastDeliveries;
+import dev.balsa.broker.api.queue.MemberPause;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.proto.internal.v1.AcquireRecordsRequest;
 import dev.balsa.proto.internal.v1.AcquireRecordsResponse;
 import dev.balsa.proto.internal.v1.AppendDeadLettersRequest;
+import dev.balsa.proto.internal.v1.PauseMemberRequest;
+import dev.balsa.proto.internal.v1.PauseMemberResponse;
 import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.internal.v1.UndoDeliveriesRequest;
 import dev.balsa.proto.internal.v1.WatchQueueRequest;
@@ -25,7 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Carries the records and acknowledgements of queues to other brokers. */
-public record QueueDeliveryClient(String clusterId, ForwardingChannels channels) implements DeliveryPeers {
+public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
+        implements DeliveryPeers, LastDeliveries.Peers {
     /** Independent of the client's deadline: records in a late response can be given back, those in a lost one not. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -57,6 +62,26 @@ public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
                 .build();
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(waitMs + WATCH_GRACE_MS);
         return channels.fetches().call(brokerId, QueueDeliveryServiceGrpc.getWatchQueueMethod(), request, timeoutNanos);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> pause(int brokerId, MemberPause pause) {
+        var request = PauseMemberRequest.newBuilder()
+                .setClusterId(clusterId)
+                .setGroup(pause.member().group())
+                .setPrincipal(pause.member().principal())
+                .setMemberId(pause.member().id())
+                .setBrokerId(pause.brokerId())
+                .setSequence(pause.sequence())
+                .setPaused(pause.isPaused())
+                .build();
+        return channels.groups()
+                .call(
+                        brokerId,
+                        QueueDeliveryServiceGrpc.getPauseMemberMethod(),
+                        request,
+                        MemberPause.LEASE.toNanos() / 2)
+                .thenApply(PauseMemberResponse::getReady);
     }
 
     @Override

@@ -35,6 +35,7 @@ import dev.balsa.broker.api.produce.ProducerIdBlocks;
 import dev.balsa.broker.api.produce.WriteValidation;
 import dev.balsa.broker.api.queue.DeadLetterWriter;
 import dev.balsa.broker.api.queue.DeliveryDependencies;
+import dev.balsa.broker.api.queue.LastDeliveries;
 import dev.balsa.broker.api.queue.QueueAdminApi;
 import dev.balsa.broker.api.queue.QueueApi;
 import dev.balsa.broker.api.queue.QueuePartitions;
@@ -159,13 +160,16 @@ record ApplicationLayer(
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
         var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
+        var deliveryPeers = new QueueDeliveryClient(context.identity().clusterId(), control.forwarding);
+        var lastDeliveries = new LastDeliveries(
+                brokerId, control.shareSessions, deliveryPeers, clock, threads::scheduleUnlessStopped);
         var delivery = new DeliveryDependencies(
                 context.identity(),
                 metadata,
                 queueResolver,
                 partitions,
                 leaders::version,
-                new QueueDeliveryClient(context.identity().clusterId(), control.forwarding),
+                deliveryPeers,
                 quotas,
                 clock,
                 threads.control(),
@@ -192,7 +196,14 @@ record ApplicationLayer(
                 fetch,
                 new ShareFetchApi(
                         new ShareFetchApi.Dependencies(
-                                metadata, partitions, access, quotas, interception, clock, threads.control()),
+                                metadata,
+                                partitions,
+                                access,
+                                quotas,
+                                interception,
+                                lastDeliveries,
+                                clock,
+                                threads.control()),
                         control.shareSessions),
                 new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
                 queues,

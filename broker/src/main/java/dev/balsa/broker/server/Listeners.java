@@ -119,7 +119,9 @@ final class Listeners {
         layer.backups().peerServices().forEach(builder::addService);
         builder.intercept(control.callers);
         builder.addService(ClientListeners.forwarded(
-                QueueDeliveryService.of(context.identity(), layer.api().queues(), layer.deadLetters()), connections));
+                QueueDeliveryService.of(
+                        context.identity(), layer.api().queues(), layer.api().shareFetch(), layer.deadLetters()),
+                connections));
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }

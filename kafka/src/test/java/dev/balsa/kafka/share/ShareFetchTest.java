@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -144,21 +145,23 @@ class ShareFetchTest {
         assertEquals(List.of(), deliveries(response));
     }
 
-    @Test
-    void poisonRecordSparesTheRecordsOfAllPartitions() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"1,batch_optimized", "2,batch_optimized", "2,record_limit"})
+    void poisonRecordSparesTheRecordsOfAllPartitions(int otherLeader, String acquisition) throws Exception {
         create(3, "share.delivery.count.limit=2");
         produce(0, "abPcd");
         produce(1, "efgh");
-        produce(2, "ijkl");
+        produce(2, "PiPjPkPlP");
+        moveLeader(2, otherLeader);
         Set<String> stored = new HashSet<>();
-        try (var consumer = consumer("explicit", "batch_optimized")) {
+        try (var consumer = consumer("explicit", acquisition)) {
             while (backlog() > 0) {
                 var records = consumer.poll(Duration.ofMillis(100));
                 List<String> keys = new ArrayList<>();
                 records.forEach(record -> keys.add(record.key()));
                 // Every first delivery fails too, so that all partitions have last deliveries at once.
-                boolean isFirst = !records.isEmpty()
-                        && records.iterator().next().deliveryCount().orElseThrow() == 1;
+                boolean isFirst = StreamSupport.stream(records.spliterator(), false)
+                        .allMatch(record -> record.deliveryCount().orElseThrow() == 1);
                 assertTrue(isFirst || keys.size() <= 1, keys::toString);
                 boolean fails = isFirst || keys.contains("P");
                 stored.addAll(fails ? List.of() : keys);

@@ -51,6 +51,9 @@ final class ShareFetch {
     /** Keeps a client that is over its quota from spinning. */
     private static final long MIN_QUOTA_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private static final long MIN_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long MAX_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     /** The progress of the request in one partition. */
     private static final class Part {
         final Partition id;
@@ -114,6 +117,9 @@ final class ShareFetch {
     private final Map<Integer, CompletableFuture<?>> calls = new LinkedHashMap<>();
     private final List<Future<?>> timers = new ArrayList<>();
     private @Nullable AccessWatch accessWatch;
+    /** Allows the current round to acquire a last delivery. */
+    private LastDeliveries.@Nullable Claim claim;
+
     private int nextCall;
     private int acquisitions;
     private long acquiredBytes;
@@ -122,6 +128,9 @@ final class ShareFetch {
     private boolean mayWait;
     private boolean isWaitTimed;
     private boolean awaitsQuota;
+    private boolean isFetching;
+    private boolean needsClaim;
+    private boolean awaitsOtherBrokers;
 
     ShareFetch(
             ShareFetchApi.Dependencies dependencies,
@@ -195,6 +204,7 @@ final class ShareFetch {
     }
 
     private void startFetching() {
+        isFetching = true;
         turn.partitions().forEach((partition, supply) -> part(partition).supply = supply);
         mayWait = request.bounds().maxWaitMs() > 0 && parts.values().stream().allMatch(part -> part.target != null);
         for (Partition partition : turn.partitions().keySet()) {
@@ -265,13 +275,57 @@ final class ShareFetch {
     }
 
     private void startRound() {
-        if (acquisitions > 0 || awaitsQuota || ready.isEmpty()) {
+        if (acquisitions > 0 || awaitsQuota || awaitsOtherBrokers || ready.isEmpty()) {
             return;
         }
         if (!turn.isCurrent()) {
             stopFetching();
             return;
         }
+        if (dependencies.lastDeliveries().isPaused(turn.session().member())) {
+            retryLater();
+        } else if (needsClaim) {
+            claimMember();
+        } else {
+            acquire(null);
+        }
+    }
+
+    private void claimMember() {
+        awaitsOtherBrokers = true;
+        var claimed = dependencies
+                .lastDeliveries()
+                .claim(turn.session(), SharePartition.otherLeaders(dependencies, request.group()), lockMs);
+        when(claimed, (granted, _) -> {
+            awaitsOtherBrokers = false;
+            if (granted == null) {
+                retryLater();
+            } else if (!ready.isEmpty()) {
+                needsClaim = false;
+                acquire(granted);
+            }
+        });
+    }
+
+    private void retryLater() {
+        long elapsedNanos = dependencies.clock().nanos() - startNanos;
+        long leftNanos = waitNanos() - elapsedNanos;
+        if (leftNanos <= 0) {
+            stopFetching();
+        } else {
+            awaitsOtherBrokers = true;
+            long delayNanos = Math.clamp(elapsedNanos / 2, MIN_RETRY_NANOS, MAX_RETRY_NANOS);
+            schedule(() -> awaitsOtherBrokers = false, Math.min(delayNanos, leftNanos));
+        }
+    }
+
+    private void acquire(LastDeliveries.@Nullable Claim granted) {
+        claim = granted;
+        ShareRequest.Caller acquirer = granted == null
+                        && ShareWait.mayUseOtherBrokers(
+                                turn, dependencies.metadata().image())
+                ? caller.deferringLast()
+                : caller;
         ShareFetchApi.Bounds bounds = request.bounds();
         List<Part> round = new ArrayList<>(List.of(ready.remove()));
         int width =
@@ -286,7 +340,9 @@ final class ShareFetch {
                 ? ShareRequest.Mode.RECORD_LIMIT
                 : ShareRequest.Mode.WHOLE_BATCHES;
         for (Part part : round) {
-            call(part, new ShareRequest(part.target().queueId(), caller, part.unsentAcks, maxRecords, maxBytes, mode));
+            call(
+                    part,
+                    new ShareRequest(part.target().queueId(), acquirer, part.unsentAcks, maxRecords, maxBytes, mode));
         }
     }
 
@@ -306,7 +362,9 @@ final class ShareFetch {
             if (sent.maxRecords() > 0) {
                 acquisitions--;
                 part.fetchFailure = result == null ? Futures.failure(thrown) : result.acquireFailure();
-                if (result == null || result.acquired().isEmpty()) {
+                if (result != null && result.attempt() == ShareResult.Attempt.DEFERRED) {
+                    onDeferred(part);
+                } else if (result == null || result.acquired().isEmpty()) {
                     onNothing(part);
                 } else {
                     onRecords(part, sent, result);
@@ -318,6 +376,15 @@ final class ShareFetch {
     private static @Nullable Failure firstFailure(ShareResult result) {
         Map<Integer, Failure> failures = result.ackFailures();
         return failures.isEmpty() ? null : failures.get(Collections.min(failures.keySet()));
+    }
+
+    /** The partition gets a round to itself, also in later requests, so that the others cannot starve it. */
+    private void onDeferred(Part part) {
+        expect(part, Supply.BACKLOG);
+        needsClaim = true;
+        if (isFetching) {
+            ready.addFirst(part);
+        }
     }
 
     private void onNothing(Part part) {
@@ -365,6 +432,7 @@ final class ShareFetch {
     }
 
     private void stopFetching() {
+        isFetching = false;
         stopWaiting();
         ready.clear();
     }
@@ -398,6 +466,10 @@ final class ShareFetch {
 
     private void advance() {
         startRound();
+        if (!turn.partitions().isEmpty() && ready.isEmpty() && acquisitions == 0 && !needsClaim && !hasLastDelivery) {
+            // Another member may have got the last delivery for which this one was claimed.
+            dependencies.lastDeliveries().abandon(turn.session().member());
+        }
         if (calls.isEmpty() && ready.isEmpty() && !mayWait) {
             respond();
         } else if (mayWait && !isWaitTimed && !watches.isEmpty()) {
@@ -415,13 +487,7 @@ final class ShareFetch {
         List<ShareFetchApi.Outcome> outcomes = new ArrayList<>();
         for (Part part : parts.values()) {
             if (!part.acquired.isEmpty()) {
-                if (mayDeliver
-                        && turn.session()
-                                .deliver(
-                                        turn,
-                                        part.id,
-                                        part.records(),
-                                        dependencies.clock().nanos())) {
+                if (mayDeliver && deliver(part)) {
                     meter.charge(part.sizeBytes());
                     dependencies.router().observer().onFetched(part.target().topic(), part.batches);
                 } else {
@@ -438,6 +504,17 @@ final class ShareFetch {
         }
         cleanUp();
         response.complete(new ShareFetchApi.Response(outcomes, lockMs));
+    }
+
+    private boolean deliver(Part part) {
+        ShareSession session = turn.session();
+        long nowNanos = dependencies.clock().nanos();
+        return dependencies
+                .lastDeliveries()
+                .deliver(
+                        session.member(),
+                        hasLastDelivery ? claim : null,
+                        () -> session.deliver(turn, part.id, part.records(), lockMs, nowNanos));
     }
 
     private void abort(Throwable thrown) {

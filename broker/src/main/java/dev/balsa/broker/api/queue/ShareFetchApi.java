@@ -97,6 +97,7 @@ public final class ShareFetchApi {
             AccessControl access,
             Quotas quotas,
             Interception interception,
+            LastDeliveries lastDeliveries,
             MonotonicClock clock,
             ScheduledExecutorService timer) {}
 
@@ -122,6 +123,7 @@ public final class ShareFetchApi {
             access.require(AclOperation.READ, Resource.group(request.group()));
             validate(request);
             ShareSession.Turn turn = sessions.begin(connection, context.principal(), request);
+            dependencies.lastDeliveries().onRequest(turn.session().member());
             CompletableFuture<Response> served = dependencies.interception().isEnabled()
                     ? new InterceptedShareFetch(dependencies, access, turn, request).start()
                     : new ShareFetch(dependencies, access, turn, request).start();
@@ -149,8 +151,14 @@ public final class ShareFetchApi {
      */
     public void disconnect(ShareSessions.Connection connection) {
         for (ShareSession session : sessions.close(connection)) {
+            dependencies.lastDeliveries().onRequest(session.member());
             var _ = release(session, true);
         }
+    }
+
+    /** Serves {@link LastDeliveries.Peers#pause}. */
+    public CompletableFuture<Boolean> pauseForPeer(MemberPause request) {
+        return Futures.of(() -> dependencies.lastDeliveries().onPause(request));
     }
 
     /** Never fails: the next leader releases the records too, and otherwise their locks expire. */

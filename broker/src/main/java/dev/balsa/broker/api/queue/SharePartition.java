@@ -11,6 +11,8 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.queue.PartitionQueues;
 import dev.balsa.common.error.ErrorReason;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** A queue in a partition that this broker leads. */
 record SharePartition(String topic, QueueImage queue, PartitionQueues queues) {
@@ -33,6 +35,22 @@ record SharePartition(String topic, QueueImage queue, PartitionQueues queues) {
                     .toException();
         }
         return new SharePartition(topic, queue, replica.queues());
+    }
+
+    /** Returns the other brokers that lead partitions of the group's queues. */
+    static Set<Integer> otherLeaders(ShareFetchApi.Dependencies dependencies, String group) {
+        MetadataImage image = dependencies.metadata().image();
+        Set<Integer> leaders = new TreeSet<>();
+        for (QueueImage queue : image.queues().ofGroup(group)) {
+            TopicImage topic = image.topicOf(queue);
+            for (int index = 0; index < topic.partitions().size(); index++) {
+                if (dependencies.router().route(new PartitionId(topic.name(), index))
+                        instanceof PartitionRouter.Target.Remote remote) {
+                    leaders.add(remote.leader().leaderId());
+                }
+            }
+        }
+        return leaders;
     }
 
     long queueId() {

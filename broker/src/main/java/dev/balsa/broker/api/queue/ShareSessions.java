@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the share sessions of a broker within a memory budget. A session lasts until its client closes it or
- * disconnects, and is never evicted for another. Each principal has its own member ids. Thread-safe.
+ * disconnects, and is never evicted for another. Thread-safe.
  */
 public final class ShareSessions {
     /** The key in {@link Failure#metadata} that is set if the session exists, but the request has a wrong epoch. */
@@ -32,15 +32,13 @@ public final class ShareSessions {
 
     /** The sessions of one client connection. */
     public static final class Connection {
-        private final Set<Key> keys = new LinkedHashSet<>();
+        private final Set<ShareMember> keys = new LinkedHashSet<>();
     }
-
-    private record Key(String group, String principal, String member) {}
 
     private record Cached(ShareSession session, Connection owner, int nextEpoch, long sizeBytes) {}
 
     private final HeapAccount account;
-    private final Map<Key, Cached> sessions = new HashMap<>();
+    private final Map<ShareMember, Cached> sessions = new HashMap<>();
     private final FairShares principals = new FairShares();
     private long rejections;
 
@@ -53,10 +51,19 @@ public final class ShareSessions {
         return new LimitUsage(Limit.SHARE_SESSIONS, account.usedBytes(), account.limitBytes() / 2, rejections);
     }
 
+    HeapAccount account() {
+        return account;
+    }
+
+    synchronized @Nullable ShareSession find(ShareMember member) {
+        Cached cached = sessions.get(member);
+        return cached == null ? null : cached.session();
+    }
+
     /** Applies a request to its session. A failure changes nothing. */
     synchronized ShareSession.Turn begin(Connection connection, Principal principal, ShareFetchApi.Request request)
             throws FailureException {
-        Key key = new Key(request.group(), principal.name(), request.member());
+        ShareMember key = new ShareMember(request.group(), principal.name(), request.member());
         Cached cached = sessions.get(key);
         if (request.epoch() == ShareFetchApi.OPEN) {
             return open(key, cached, connection, request);
@@ -82,7 +89,7 @@ public final class ShareSessions {
 
     /** A session that starts again keeps its records, and moves to the new connection before the old one is closed. */
     private ShareSession.Turn open(
-            Key key, @Nullable Cached cached, Connection connection, ShareFetchApi.Request request)
+            ShareMember key, @Nullable Cached cached, Connection connection, ShareFetchApi.Request request)
             throws FailureException {
         if (connection.keys.size() >= MAX_PER_CONNECTION && !connection.keys.contains(key)) {
             throw reject("this connection already has " + MAX_PER_CONNECTION + " share sessions");
@@ -94,16 +101,14 @@ public final class ShareSessions {
                 && !principals.admits(key.principal(), SESSION_BYTES, account.limitBytes() / 2 - account.usedBytes())) {
             throw reject("this principal uses its fair share of the memory for share sessions");
         }
-        Cached previous = cached == null
-                ? new Cached(new ShareSession(key.group(), key.principal(), key.member()), connection, 0, 0)
-                : cached;
+        Cached previous = cached == null ? new Cached(new ShareSession(key), connection, 0, 0) : cached;
         ShareSession.Turn turn = update(key, previous, connection, request);
         previous.owner().keys.remove(key);
         connection.keys.add(key);
         return turn;
     }
 
-    private ShareSession.Turn update(Key key, Cached previous, Connection owner, ShareFetchApi.Request request)
+    private ShareSession.Turn update(ShareMember key, Cached previous, Connection owner, ShareFetchApi.Request request)
             throws FailureException {
         ShareSession session = previous.session();
         long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
@@ -137,7 +142,7 @@ public final class ShareSessions {
         return closed;
     }
 
-    private ShareSession remove(Key key) {
+    private ShareSession remove(ShareMember key) {
         Cached removed = Objects.requireNonNull(sessions.remove(key));
         removed.owner().keys.remove(key);
         account.add(-removed.sizeBytes());

@@ -27,7 +27,7 @@ final class ShareWait {
         return turn.session().awaitsAcknowledgements() ? shortNanos : requestedNanos;
     }
 
-    private static boolean mayUseOtherBrokers(ShareSession.Turn turn, MetadataImage image) {
+    static boolean mayUseOtherBrokers(ShareSession.Turn turn, MetadataImage image) {
         int partitions = 0;
         for (QueueImage queue : image.queues().ofGroup(turn.session().group())) {
             TopicImage topic = image.topic(queue.topicId());

@@ -21,7 +21,7 @@ record StateQuota(Principal principal, Quotas.Meter meter) {
 
     ShareRequest.Caller caller(String holder, boolean isConcurrent) {
         String name = principal.equals(Principal.ANONYMOUS) ? "" : principal.name();
-        return new ShareRequest.Caller(holder, name, isConcurrent, meter::charge);
+        return new ShareRequest.Caller(holder, name, isConcurrent, false, meter::charge);
     }
 
     /** @throws FailureException {@code THROTTLED} while the caller is over the quota */

@@ -49,6 +49,10 @@ final class Acquisition {
             }
             RecordRange range = run.range();
             int deliveryCount = decider.nextDeliveryCount(range);
+            if (records == 0 && request.caller().defersLast() && policy.maxRecordsWith(deliveryCount) == 1) {
+                attempt = ShareResult.Attempt.DEFERRED;
+                break;
+            }
             maxTogether = Math.min(maxTogether, policy.maxRecordsWith(deliveryCount));
             long count = records >= maxTogether ? 0 : take(run.first(maxTogether - records), selector.cache());
             if (count == 0) {

@@ -14,12 +14,18 @@ public record ShareRequest(long queueId, Caller caller, List<ShareAck> acks, int
      * @param holder the Kafka member, or empty if receipts identify the consumer
      * @param principal whose share of the memory the queue uses; empty without authentication
      * @param isConcurrent whether the consumer holds other records meanwhile, and sends {@link ShareAck.Type#START}
+     * @param defersLast whether the acquisition stops before a last delivery, with {@link ShareResult.Attempt#DEFERRED}
      * @param meter is told, on the event loop, about how many bytes the request adds to the log
      */
-    public record Caller(String holder, String principal, boolean isConcurrent, LongConsumer meter) {
+    public record Caller(
+            String holder, String principal, boolean isConcurrent, boolean defersLast, LongConsumer meter) {
         /** A caller without a principal or a quota. */
         public static Caller of(String holder) {
-            return new Caller(holder, "", false, _ -> {});
+            return new Caller(holder, "", false, false, _ -> {});
+        }
+
+        public Caller deferringLast() {
+            return new Caller(holder, principal, isConcurrent, true, meter);
         }
     }
 

@@ -27,6 +27,8 @@ public record ShareResult(
     public enum Attempt {
         /** No record is given up if this delivery fails. */
         NOT_LAST,
+        /** No record was acquired, because the next one has its last delivery, which the caller defers. */
+        DEFERRED,
         LAST,
         /** The lock of the previous delivery expired, so the record may be one that crashes its consumer. */
         LAST_AFTER_EXPIRY

@@ -72,12 +72,12 @@ class ShareSessionsTest {
     @Test
     void aReconnectedMemberKeepsItsRecordsWhenTheOldConnectionCloses() throws FailureException {
         ShareSession.Turn old = sessions.begin(connection, OWNER, request("m", 0, 1));
-        assertTrue(old.session().deliver(old, FIRST, 1, 0));
+        assertTrue(old.session().deliver(old, FIRST, 1, 30_000, 0));
         Connection next = new Connection();
         ShareSession.Turn current = sessions.begin(next, OWNER, request("m", 0, 0));
 
         assertEquals(List.of(), sessions.close(connection));
-        assertFalse(old.session().deliver(old, FIRST, 1, 0));
+        assertFalse(old.session().deliver(old, FIRST, 1, 30_000, 0));
         assertTrue(current.isCurrent());
         assertEquals(List.of(FIRST), sessions.close(next).getFirst().deliveredFrom());
     }
@@ -115,7 +115,7 @@ class ShareSessionsTest {
     void aFetchWaitsBrieflyWhileAcknowledgementsAreDue() throws FailureException {
         ShareSession.Turn turn = sessions.begin(connection, OWNER, request("m", 0, 1));
         assertEquals(500, waitMs(turn, 0));
-        turn.session().deliver(turn, FIRST, 2, 0);
+        turn.session().deliver(turn, FIRST, 2, 30_000, 0);
         assertEquals(List.of(5L, 40L, 500L), List.of(waitMs(turn, 0), waitMs(turn, 40), waitMs(turn, 9_000)));
 
         Result<List<ShareAck>> acks = new Result.Ok<>(List.of(ShareAck.byHolder(0, 1, ShareAck.Type.ACCEPT)));

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A record is given up only for its own failures, and a lock lasts as long as its holder was told. */
 class QueueAttemptsTest {
-    private static final ShareRequest.Caller WORKER = new ShareRequest.Caller("", "", true, _ -> {});
+    private static final ShareRequest.Caller WORKER = new ShareRequest.Caller("", "", true, false, _ -> {});
     private static final long POISON = 77;
 
     private final QueueFixture queue = new QueueFixture(UNORDERED);

@@ -152,7 +152,8 @@ class QueueModelTest {
                     .limit(maxRecords)
                     .toList();
             boolean isConcurrent = random.nextBoolean();
-            ShareResult result = queue.receive(new ShareRequest.Caller("", "", isConcurrent, _ -> {}), maxRecords);
+            ShareResult result =
+                    queue.receive(new ShareRequest.Caller("", "", isConcurrent, false, _ -> {}), maxRecords);
             List<Receipt> received = QueueFixture.receipts(result);
             // A response may end where a read becomes necessary.
             assertEquals(

@@ -36,7 +36,7 @@ class StateSharesTest {
     }
 
     private List<Receipt> receive(long id, String principal, int maxRecords) {
-        return receipts(queue.receive(id, new ShareRequest.Caller("", principal, false, _ -> {}), maxRecords));
+        return receipts(queue.receive(id, new ShareRequest.Caller("", principal, false, false, _ -> {}), maxRecords));
     }
 
     /** Different delays make a range of each record. */
