@@ -50,13 +50,18 @@ final class CapacityCheck {
         }
     }
 
-    /** Rejects a change that enlarges metadata which fills the heap budget of a node already. */
-    static CommandDecision requireMetadataRoom(MetadataImage image, CommandDecision decision, LiveBrokers live)
+    /**
+     * Rejects a change that enlarges metadata which fills the heap budget of a node already.
+     *
+     * @param reservePercent by how much this kind of change may exceed the budget
+     */
+    static CommandDecision requireMetadataRoom(
+            MetadataImage image, CommandDecision decision, LiveBrokers live, int reservePercent)
             throws FailureException {
         long sizeBytes = decision.records().isEmpty() ? 0 : MetadataSize.of(image);
         for (int id : image.brokers().keySet()) {
             long maxBytes = (long) live.capacity(id).maxPartitions() * MetadataSize.PARTITION_BYTES;
-            if (sizeBytes >= maxBytes
+            if (sizeBytes >= maxBytes + maxBytes * reservePercent / 100
                     && MetadataSize.of(new ImageBuilder(image)
                                     .applyAll(decision.records())
                                     .image())

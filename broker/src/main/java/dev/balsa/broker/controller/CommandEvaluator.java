@@ -96,12 +96,12 @@ final class CommandEvaluator {
         RestoreControl.checkAllowed(image, command);
         CommandDecision decision = dispatch(image, command);
         return switch (command) {
-            case CreateTopic _,
-                    AddPartitions _,
-                    AlterTopic _,
-                    ControllerCommand.AlterConfigs _,
-                    ControllerCommand.CreateQueue _,
-                    ControllerCommand.ChangeSecurity _ -> CapacityCheck.requireMetadataRoom(image, decision, live);
+            case CreateTopic _, AddPartitions _, ControllerCommand.CreateQueue _ ->
+                CapacityCheck.requireMetadataRoom(image, decision, live, 0);
+            // An operator must still be able to shorten a retention, and to lock out whoever fills the metadata.
+            case AlterTopic _, ControllerCommand.AlterConfigs _ ->
+                CapacityCheck.requireMetadataRoom(image, decision, live, 2);
+            case ControllerCommand.ChangeSecurity _ -> CapacityCheck.requireMetadataRoom(image, decision, live, 4);
             default -> decision;
         };
     }

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Queue;
@@ -256,7 +257,7 @@ final class ApiCall {
 
     private void serve(Context caller, ByteString message) throws FailureException {
         if (WaitingCalls.asksToWait(method, message)) {
-            permit.allowWaiting();
+            permit.allowWaiting(Objects.requireNonNull(principal).name());
             isWaiting = true;
         }
         if (!exchange.watchConnection()) {

@@ -100,6 +100,17 @@ class CommandEvaluatorTest {
     }
 
     @Test
+    void fullMetadataKeepsAReserveForOptions() throws FailureException {
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(1_000, 200));
+        alive.forEach(live::onHeartbeat);
+        CommandEvaluator limited =
+                new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
+        execute(topic("a", 200, 3));
+
+        limited.evaluate(image, new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "1"), List.of(), false));
+    }
+
+    @Test
     void fullMetadataCanOnlyShrink() throws FailureException {
         BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 9));
         CommandEvaluator limited =

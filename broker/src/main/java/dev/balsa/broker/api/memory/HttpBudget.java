@@ -1,6 +1,7 @@
 package dev.balsa.broker.api.memory;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -65,6 +66,7 @@ public final class HttpBudget {
     private final Tier calls = new Tier(Limit.HTTP_CALLS, CALL_PARTS, MIN_CONNECTIONS / 4, "HTTP calls");
     private final Tier waiting =
             new Tier(Limit.HTTP_WAITING_CALLS, WAITING_PARTS, MIN_CONNECTIONS / 2, "waiting HTTP calls");
+    private final FairShares waitingByPrincipal = new FairShares();
     /** The longest idle first. */
     private final SequencedSet<Connection> idle = new LinkedHashSet<>();
 
@@ -214,18 +216,25 @@ public final class HttpBudget {
         }
 
         FailureException reject() {
+            return reject("this broker serves " + calls + " " + title + " already");
+        }
+
+        FailureException reject(String cause) {
             rejections.count(limit);
-            return limit.failure(ErrorReason.THROTTLED, "this broker serves " + calls + " " + title + " already")
+            return limit.failure(ErrorReason.THROTTLED, cause)
                     .withRetryAfterMs(RETRY_MS)
                     .toException();
         }
 
-        /** The maximum assumes that further calls are like the open ones. */
         LimitUsage usage() {
+            return rejections.usage(limit, calls, calls + room());
+        }
+
+        /** How many further calls fit, if they are like the open ones. */
+        long room() {
             long callBytes = calls == 0 ? TYPICAL_CALL_BYTES : Math.max(1, bytes / calls);
             long callsPerConnection = calls == 0 ? 1 : calls / connections;
-            long room = Math.min(freeBytes() / callBytes, freeConnections() * callsPerConnection);
-            return rejections.usage(limit, calls, calls + Math.max(0, room));
+            return Math.max(0, Math.min(freeBytes() / callBytes, freeConnections() * callsPerConnection));
         }
     }
 
@@ -336,6 +345,7 @@ public final class HttpBudget {
     /** The admission of one call, which keeps its connection from being closed. */
     public final class Call implements AutoCloseable {
         private final Connection connection;
+        private String holder = FairShares.NOBODY;
         private boolean isWaiting;
 
         private Call(Connection connection) {
@@ -345,13 +355,18 @@ public final class HttpBudget {
         /**
          * Admits the call as a long poll or stream.
          *
-         * @throws FailureException {@code THROTTLED} at the limit
+         * @throws FailureException {@code THROTTLED} at the limit, or at the principal's fair share of it
          */
-        public void allowWaiting() throws FailureException {
+        public void allowWaiting(String principal) throws FailureException {
             synchronized (HttpBudget.this) {
+                if (!waitingByPrincipal.admits(principal, 1, waiting.room())) {
+                    throw waiting.reject("this principal has its fair share of the waiting HTTP calls");
+                }
                 if (!tryWait()) {
                     throw waiting.reject();
                 }
+                holder = principal;
+                waitingByPrincipal.add(holder, 1);
             }
         }
 
@@ -384,6 +399,7 @@ public final class HttpBudget {
         @Override
         public void close() {
             synchronized (HttpBudget.this) {
+                waitingByPrincipal.add(holder, -1);
                 if (isWaiting) {
                     waiting.add(connection, --connection.waitingCalls, -1);
                 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
@@ -32,18 +33,35 @@ class HttpBudgetTest {
             throws Exception {
         budget.useLimits(HeapAccount.fixed(heap), () -> descriptors);
         for (int i = 0; i < waiting; i++) {
-            connect().openCall().allowWaiting();
+            connect().openCall().allowWaiting(FairShares.NOBODY);
         }
         assertEquals(LimitUsage.Level.EXHAUSTED, usage(Limit.HTTP_WAITING_CALLS).level());
 
         for (int i = 0; i < others; i++) {
-            assertThrows(FailureException.class, connect().openCall()::allowWaiting);
+            assertThrows(FailureException.class, () -> connect().openCall().allowWaiting(FairShares.NOBODY));
         }
         assertEquals(others, usage(Limit.HTTP_WAITING_CALLS).rejections());
 
         assertThrows(FailureException.class, connect()::openCall);
         assertEquals(LimitUsage.Level.EXHAUSTED, usage(Limit.HTTP_CALLS).level());
         assertEquals(List.of(), evicted);
+    }
+
+    @Test
+    void onePrincipalLeavesAQuarterOfTheWaitingCallsToOthers() throws Exception {
+        budget.useLimits(HeapAccount.fixed(320_000), () -> 10_000);
+        List<HttpBudget.Call> calls = new ArrayList<>();
+        for (int i = 0; i < 180; i++) {
+            calls.add(connect().openCall());
+            calls.getLast().allowWaiting("User:greedy");
+        }
+        assertThrows(FailureException.class, () -> connect().openCall().allowWaiting("User:greedy"));
+        connect().openCall().allowWaiting("User:other");
+
+        calls.forEach(HttpBudget.Call::close);
+        for (int i = 0; i < 70; i++) {
+            connect().openCall().allowWaiting("User:greedy");
+        }
     }
 
     @Test
@@ -91,7 +109,7 @@ class HttpBudgetTest {
         budget.useLimits(heap, () -> 256);
         HttpBudget.Connection greedy = connect();
         HttpBudget.Call call = greedy.openCall();
-        call.allowWaiting();
+        call.allowWaiting(FairShares.NOBODY);
 
         assertTrue(greedy.tryGrow(279 * BYTES));
         assertFalse(greedy.tryGrow(BYTES));
@@ -108,7 +126,7 @@ class HttpBudgetTest {
         var heap = new HeapBudget(256 << 20);
         budget.useLimits(heap.account(HeapUse.HTTP), () -> 100_000);
         for (int i = 0; i < 20_000; i++) {
-            connect().openCall().allowWaiting();
+            connect().openCall().allowWaiting(FairShares.NOBODY);
         }
         heap.account(HeapUse.REPLICAS).add(heap.totalBytes());
 
