@@ -51,26 +51,26 @@ final class CapacityCheck {
     }
 
     /**
-     * Rejects a change that enlarges metadata which fills the heap budget of a node already.
+     * Rejects a change that enlarges the metadata beyond the heap budget of a node.
      *
      * @param reservePercent by how much this kind of change may exceed the budget
      */
     static CommandDecision requireMetadataRoom(
             MetadataImage image, CommandDecision decision, LiveBrokers live, int reservePercent)
             throws FailureException {
-        long sizeBytes = decision.records().isEmpty() ? 0 : MetadataSize.of(image);
+        if (decision.records().isEmpty()) {
+            return decision;
+        }
+        long sizeBytes = MetadataSize.of(
+                new ImageBuilder(image).applyAll(decision.records()).image());
         for (int id : image.brokers().keySet()) {
             long maxBytes = (long) live.capacity(id).maxPartitions() * MetadataSize.PARTITION_BYTES;
-            if (sizeBytes >= maxBytes + maxBytes * reservePercent / 100
-                    && MetadataSize.of(new ImageBuilder(image)
-                                    .applyAll(decision.records())
-                                    .image())
-                            > sizeBytes) {
+            if (sizeBytes > maxBytes + maxBytes * reservePercent / 100 && sizeBytes > MetadataSize.of(image)) {
                 throw Limit.METADATA_MEMORY
                         .failure(
                                 ErrorReason.INVALID_REQUEST,
-                                "the cluster's metadata takes all " + maxBytes + " bytes that node " + id
-                                        + " has for it")
+                                "the cluster's metadata would take " + sizeBytes + " bytes, but node " + id + " has "
+                                        + maxBytes + " for it")
                         .toException();
             }
         }

@@ -111,6 +111,19 @@ class CommandEvaluatorTest {
     }
 
     @Test
+    void oneLargeTopicCannotUseUpTheReserve() throws FailureException {
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(1_000, 200));
+        alive.forEach(live::onHeartbeat);
+        CommandEvaluator limited =
+                new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
+        execute(topic("a", 1, 3));
+        execute(new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "1"), List.of(), false));
+
+        FailureException full = assertThrows(FailureException.class, () -> limited.evaluate(image, topic("b", 199, 3)));
+        assertEquals("metadata-memory", full.failure().metadata().get("limit"));
+    }
+
+    @Test
     void fullMetadataCanOnlyShrink() throws FailureException {
         BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 9));
         CommandEvaluator limited =

@@ -135,6 +135,23 @@ class RequestFaultsTest extends SharedCluster {
         }
     }
 
+    @Test
+    void acknowledgeFaultWaitsForTheOutcomeOfARecord() {
+        kit.post("/records", "{'topic': 'orders', 'records': ['o-1', 'o-2']}");
+        kit.rule("'on': 'acknowledge', 'do': 'error', 'error': 'INVALID_REQUEST', 'topic': 'orders'");
+        var options = Map.of(
+                "bootstrap.servers", kit.addresses.grpc(), "group.id", "billing", "auto.offset.reset", "earliest");
+        try (var queue = new QueueConsumer(options, "orders")) {
+            List<Delivery> held = queue.receive(2, Duration.ofSeconds(30));
+            queue.acknowledge(Acknowledgement.renew(held.get(0).receipt()));
+            queue.acknowledge(Acknowledgement.giveBack(held.get(1).receipt()));
+
+            assertThrows(
+                    RuntimeException.class,
+                    () -> queue.acknowledge(Acknowledgement.accept(held.get(0).receipt())));
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void onlyUnfinishedAndDeadLetteredRecordsOfAQueueMayBeUnprocessed(boolean hasDeadLetters) {

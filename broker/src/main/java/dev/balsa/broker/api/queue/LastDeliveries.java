@@ -60,6 +60,7 @@ public final class LastDeliveries {
     private final Map<ShareMember, Claim> claims = new HashMap<>();
 
     private long sequence;
+    private boolean isSweeping;
 
     public LastDeliveries(int brokerId, ShareSessions sessions, Peers peers, MonotonicClock clock, Quotas.Timer timer) {
         this.brokerId = brokerId;
@@ -79,7 +80,9 @@ public final class LastDeliveries {
         if (!pauses.apply(request)) {
             return false;
         }
-        timer.schedule(this::removeExpiredPauses, MemberPause.LEASE.toNanos());
+        if (!isSweeping) {
+            sweep();
+        }
         if (request.isPaused() && request.brokerId() < brokerId) {
             abandon(request.member());
         }
@@ -87,8 +90,11 @@ public final class LastDeliveries {
         return session == null || !session.mayHaveUnpolledRecords(clock.nanos());
     }
 
-    private synchronized void removeExpiredPauses() {
-        pauses.removeExpired();
+    private synchronized void sweep() {
+        isSweeping = !pauses.isEmpty();
+        if (isSweeping) {
+            timer.schedule(this::sweep, MemberPause.LEASE.toNanos());
+        }
     }
 
     /** Whether the member must get no records, since a last delivery is under way. */
@@ -105,7 +111,7 @@ public final class LastDeliveries {
      * @param lockMs the longest that the member can take to acknowledge their records
      */
     synchronized CompletableFuture<@Nullable Claim> claim(ShareSession session, Set<Integer> brokers, int lockMs) {
-        if (isPaused(session.member())) {
+        if (isPaused(session.member()) || !session.claimSchedule().mayClaim(clock.nanos())) {
             return CompletableFuture.completedFuture(null);
         }
         Claim existing = claims.get(session.member());
@@ -190,6 +196,7 @@ public final class LastDeliveries {
     /** If a request is lost, the pause ends with its lease. */
     private void end(Claim claim) {
         claims.remove(claim.session.member());
+        claim.session.claimSchedule().onClaimEnded(claim.startNanos, clock.nanos());
         var request = new MemberPause(claim.session.member(), brokerId, ++sequence, false);
         for (int broker : claim.pausedBrokers) {
             var _ = Futures.attempt(() -> peers.pause(broker, request));

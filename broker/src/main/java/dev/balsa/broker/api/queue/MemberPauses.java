@@ -58,7 +58,12 @@ final class MemberPauses {
         return paused.containsKey(member);
     }
 
-    void removeExpired() {
+    boolean isEmpty() {
+        removeExpired();
+        return leases.isEmpty();
+    }
+
+    private void removeExpired() {
         while (!leases.isEmpty()
                 && clock.nanos() - leases.firstEntry().getValue().endNanos() >= 0) {
             count(Objects.requireNonNull(leases.pollFirstEntry()).getValue().request(), -1);

@@ -124,6 +124,10 @@ public final class ShareFetchApi {
             validate(request);
             ShareSession.Turn turn = sessions.begin(connection, context.principal(), request);
             dependencies.lastDeliveries().onRequest(turn.session().member());
+            if (!request.forgotten().isEmpty()) {
+                // No further fetch may come that would end the claim.
+                dependencies.lastDeliveries().abandon(turn.session().member());
+            }
             CompletableFuture<Response> served = dependencies.interception().isEnabled()
                     ? new InterceptedShareFetch(dependencies, access, turn, request).start()
                     : new ShareFetch(dependencies, access, turn, request).start();

@@ -37,6 +37,7 @@ final class ShareSession {
 
     private final ShareMember member;
     private final String holder;
+    private final ClaimSchedule claimSchedule = new ClaimSchedule();
     private final SequencedMap<Partition, Supply> fetched = new LinkedHashMap<>();
 
     /** The estimated unacknowledged records of each partition that has delivered any. */
@@ -59,6 +60,10 @@ final class ShareSession {
 
     ShareMember member() {
         return member;
+    }
+
+    ClaimSchedule claimSchedule() {
+        return claimSchedule;
     }
 
     String group() {

@@ -186,8 +186,21 @@ class LastDeliveriesTest {
         assertTrue(brokers.get(2).deliveries.isPaused(MEMBER));
 
         run(MemberPause.LEASE.toMillis() + 50);
+        assertTrue(brokers.get(1).deliver(null));
+        run(MemberPause.LEASE.toMillis());
         assertEquals(0, brokers.get(2).account.usedBytes());
-        assertTrue(brokers.get(2).deliver(null));
+    }
+
+    @Test
+    void seriesOfLastDeliveriesLeavesTimeForTheOtherBrokers() {
+        assertTrue(brokers.get(0).deliver(claim(0)));
+        run(1_000);
+        brokers.get(0).acknowledge(ShareAck.Type.RELEASE);
+        assertNull(claim(0));
+        assertFalse(brokers.get(1).deliveries.isPaused(MEMBER));
+
+        run(200);
+        assertNotNull(claim(0));
     }
 
     @Test

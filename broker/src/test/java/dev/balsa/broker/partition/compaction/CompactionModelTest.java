@@ -69,6 +69,25 @@ class CompactionModelTest {
         }
     }
 
+    @Test
+    void prefixIsRepairedFromAPeerThatHasCleanedLessOnlyBelowTheLogStart() throws IOException {
+        History history = new History(FIRST_SEED);
+        for (int i = 0; i < 20; i++) {
+            history.log.appendBatch();
+        }
+        History.Replica own = history.replicas.getFirst();
+        History.Replica peer = history.replicas.get(1);
+        peer.pass(0, 0, 100);
+        history.log.deleteBefore(history.log.endOffset() / 2);
+        own.pass(0, 0, 100);
+        assertTrue(peer.files.prefix().cleanOffset() < own.files.prefix().cleanOffset());
+
+        CompactedPrefix prefix = own.files.prefix();
+        try (var transfer = new PrefixTransfer(own.files, history.limits, () -> 0)) {
+            assertTrue(transfer.accept(PrefixChunk.read(peer.files, prefix.startOffset(), 0, prefix.endOffset(), 500)));
+        }
+    }
+
     private void count(String event) {
         totals.merge(event, 1, Integer::sum);
     }
