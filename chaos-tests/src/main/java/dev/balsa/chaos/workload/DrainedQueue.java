@@ -134,6 +134,11 @@ final class DrainedQueue {
         long mayBeDropped = queue.readCommitted() ? 0 : uncommitted;
         expect(wrong, "dropped", counts.getDropped(), drops ? kept : 0, drops ? offsets : mayBeDropped);
         expect(wrong, "expired", counts.getExpired(), 0, removed);
+        // A record that was only given back counts as never delivered, so compaction may remove it without a trace.
+        Set<Position> counted = positions(attempts, attempt -> attempt.count() > 1 || !attempt.mayBeReturned());
+        vanished.removeIf(position -> queue.cleanup() == QueueLoad.Cleanup.COMPACTION
+                && !records.containsKey(position)
+                && !counted.contains(position));
         expect(wrong, "dropped or expired", discarded, Math.max(vanished.size(), rejected.size()), offsets);
         expect(
                 wrong,
