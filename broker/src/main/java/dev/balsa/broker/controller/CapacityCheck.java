@@ -21,6 +21,31 @@ import java.util.UUID;
  * restart.
  */
 final class CapacityCheck {
+    /** Lets an operator shorten a retention, or lock out the client that fills the heap, when the metadata is full. */
+    enum Reserve {
+        NONE(0),
+        OPTIONS(2),
+        SECURITY(4);
+
+        /** Other users of the heap can push the budget below the present size, where a percentage does not help. */
+        private static final long GUARANTEED_BYTES = 1 << 20;
+
+        /** By how much this kind of change may exceed the budget. */
+        private final int percent;
+
+        Reserve(int percent) {
+            this.percent = percent;
+        }
+
+        private boolean isWithinGuarantee(MetadataImage image) {
+            return switch (this) {
+                case NONE -> false;
+                case OPTIONS -> MetadataSize.ofOptions(image) <= GUARANTEED_BYTES;
+                case SECURITY -> MetadataSize.ofSecurity(image) <= GUARANTEED_BYTES;
+            };
+        }
+    }
+
     private CapacityCheck() {}
 
     /** @param records the change, not yet applied to {@code image} */
@@ -50,22 +75,21 @@ final class CapacityCheck {
         }
     }
 
-    /**
-     * Rejects a change that enlarges the metadata beyond the heap budget of a node.
-     *
-     * @param reservePercent by how much this kind of change may exceed the budget
-     */
+    /** Rejects a change that enlarges the metadata beyond the heap budget of a node. */
     static CommandDecision requireMetadataRoom(
-            MetadataImage image, CommandDecision decision, LiveBrokers live, int reservePercent)
-            throws FailureException {
+            MetadataImage image, CommandDecision decision, LiveBrokers live, Reserve reserve) throws FailureException {
         if (decision.records().isEmpty()) {
             return decision;
         }
-        long sizeBytes = MetadataSize.of(
-                new ImageBuilder(image).applyAll(decision.records()).image());
+        MetadataImage changed =
+                new ImageBuilder(image).applyAll(decision.records()).image();
+        if (reserve.isWithinGuarantee(changed)) {
+            return decision;
+        }
+        long sizeBytes = MetadataSize.of(changed);
         for (int id : image.brokers().keySet()) {
             long maxBytes = (long) live.capacity(id).maxPartitions() * MetadataSize.PARTITION_BYTES;
-            if (sizeBytes > maxBytes + maxBytes * reservePercent / 100 && sizeBytes > MetadataSize.of(image)) {
+            if (sizeBytes > maxBytes + maxBytes * reserve.percent / 100 && sizeBytes > MetadataSize.of(image)) {
                 throw Limit.METADATA_MEMORY
                         .failure(
                                 ErrorReason.INVALID_REQUEST,

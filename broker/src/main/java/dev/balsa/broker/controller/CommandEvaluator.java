@@ -97,11 +97,11 @@ final class CommandEvaluator {
         CommandDecision decision = dispatch(image, command);
         return switch (command) {
             case CreateTopic _, AddPartitions _, ControllerCommand.CreateQueue _ ->
-                CapacityCheck.requireMetadataRoom(image, decision, live, 0);
-            // An operator must still be able to shorten a retention, and to lock out whoever fills the metadata.
+                CapacityCheck.requireMetadataRoom(image, decision, live, CapacityCheck.Reserve.NONE);
             case AlterTopic _, ControllerCommand.AlterConfigs _ ->
-                CapacityCheck.requireMetadataRoom(image, decision, live, 2);
-            case ControllerCommand.ChangeSecurity _ -> CapacityCheck.requireMetadataRoom(image, decision, live, 4);
+                CapacityCheck.requireMetadataRoom(image, decision, live, CapacityCheck.Reserve.OPTIONS);
+            case ControllerCommand.ChangeSecurity _ ->
+                CapacityCheck.requireMetadataRoom(image, decision, live, CapacityCheck.Reserve.SECURITY);
             default -> decision;
         };
     }

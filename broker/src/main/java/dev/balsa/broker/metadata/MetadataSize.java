@@ -25,12 +25,25 @@ public final class MetadataSize {
                     + (long) QUEUE_PARTITION_BYTES
                             * image.topicOf(queue).partitions().size();
         }
+        bytes += (long) TOPIC_BYTES * image.topics().size();
+        return bytes + ofOptions(image) + ofSecurity(image);
+    }
+
+    /** The part of {@link #of} that options take. */
+    public static long ofOptions(MetadataImage image) {
+        long bytes = 0;
         for (TopicImage topic : image.topics().values()) {
-            bytes += TOPIC_BYTES + of(topic.configs());
+            bytes += of(topic.configs());
         }
         for (MetadataRecord.ConfigsChanged scope : image.dynamicConfigs().values()) {
             bytes += TOPIC_BYTES + of(scope.configs());
         }
+        return bytes;
+    }
+
+    /** The part of {@link #of} that ACLs, users and quotas take. */
+    public static long ofSecurity(MetadataImage image) {
+        long bytes = 0;
         for (String key : image.security().entries().keySet()) {
             // The key repeats the entry's names.
             bytes += SECURITY_ENTRY_BYTES + 2L * key.length();

@@ -28,6 +28,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.MetadataSize;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicImage;
@@ -49,6 +50,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -100,14 +103,21 @@ class CommandEvaluatorTest {
     }
 
     @Test
-    void fullMetadataKeepsAReserveForOptions() throws FailureException {
-        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(1_000, 200));
-        alive.forEach(live::onHeartbeat);
+    void optionsBeyondTheirReserveCanOnlyShrink() throws FailureException {
+        BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 9));
         CommandEvaluator limited =
                 new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
-        execute(topic("a", 200, 3));
+        String option = "leader.replication.throttled.replicas";
+        String large = IntStream.range(0, 3_000).mapToObj(i -> i + ":1").collect(Collectors.joining(","));
+        for (int i = 0; MetadataSize.ofOptions(image) <= 1 << 20; i++) {
+            execute(topic("t" + i, 200, 1));
+            execute(new ControllerCommand.AlterTopic("t" + i, Map.of(option, large), List.of(), false));
+        }
 
-        limited.evaluate(image, new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "1"), List.of(), false));
+        var more = new ControllerCommand.AlterTopic("t0", Map.of("segment.ms", "1000"), List.of(), false);
+        FailureException full = assertThrows(FailureException.class, () -> limited.evaluate(image, more));
+        assertEquals("metadata-memory", full.failure().metadata().get("limit"));
+        limited.evaluate(image, new ControllerCommand.AlterTopic("t0", Map.of(option, "0:1"), List.of(), false));
     }
 
     @Test
@@ -124,7 +134,7 @@ class CommandEvaluatorTest {
     }
 
     @Test
-    void fullMetadataCanOnlyShrink() throws FailureException {
+    void fullMetadataStillAdmitsOptions() throws FailureException {
         BrokerLiveness live = new BrokerLiveness(() -> 0, 1, () -> new BrokerCapacity(100, 9));
         CommandEvaluator limited =
                 new CommandEvaluator(ControllerSettings.DEFAULT, live, this::nextId, List.of(1, 2, 3));
@@ -132,8 +142,7 @@ class CommandEvaluatorTest {
         execute(new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "1000"), List.of(), false));
 
         var more = new ControllerCommand.AlterTopic("a", Map.of("segment.ms", "1000"), List.of(), false);
-        FailureException full = assertThrows(FailureException.class, () -> limited.evaluate(image, more));
-        assertEquals("metadata-memory", full.failure().metadata().get("limit"));
+        limited.evaluate(image, more);
         limited.evaluate(
                 image, new ControllerCommand.AlterTopic("a", Map.of("retention.ms", "2000"), List.of(), false));
         limited.evaluate(image, new ControllerCommand.AlterTopic("a", Map.of(), List.of("retention.ms"), false));

@@ -74,7 +74,7 @@ final class BudgetFillers implements AutoCloseable {
                 Limit.METADATA_MEMORY,
                 n -> grpc.call(
                         "SecurityService/CreateAcls",
-                        each(1_000, i -> "acls" + LargestRequests.acl("u".repeat(200), n * 1_000 + i))));
+                        each(200, i -> "acls" + LargestRequests.acl("u".repeat(200), n * 200 + i))));
         fillers.put(Limit.CONNECTIONS, _ -> addConnections());
         fillers.put(Limit.TRANSACTION_MEMORY, this::addTransaction);
         fillers.put(
