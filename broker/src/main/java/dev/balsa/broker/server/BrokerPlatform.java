@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
@@ -15,6 +16,7 @@ import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -63,6 +65,11 @@ public interface BrokerPlatform {
 
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();
+
+    /** Replaces the maximums of rows of the heap budget, in bytes, so that a test can fill one of them quickly. */
+    default Map<HeapUse, Long> heapMaximums() {
+        return Map.of();
+    }
 
     /** The maximum size of all direct buffers. */
     long directMemoryBytes();

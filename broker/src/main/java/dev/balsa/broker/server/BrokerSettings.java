@@ -44,6 +44,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -387,9 +388,13 @@ public final class BrokerSettings {
                 FirstAdministrator.read(config, salts));
     }
 
-    HeapBudget heap(long heapBytes) {
+    HeapBudget heap(BrokerPlatform platform) {
+        Map<HeapUse, Long> maximums = new HashMap<>(platform.heapMaximums());
         long cacheBytes = config.get(BrokerKeys.STATE_CACHE_BYTES);
-        return new HeapBudget(heapBytes, cacheBytes > 0 ? Map.of(HeapUse.STATE_CACHE, cacheBytes) : Map.of());
+        if (cacheBytes > 0) {
+            maximums.put(HeapUse.STATE_CACHE, cacheBytes);
+        }
+        return new HeapBudget(platform.heapBytes(), maximums);
     }
 
     BrokerCapacity capacity(HeapBudget heap) {

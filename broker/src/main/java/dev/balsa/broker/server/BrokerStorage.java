@@ -72,7 +72,7 @@ record BrokerStorage(
         ReplicaId self = new ReplicaId(identity.brokerId(), identity.incarnation());
         checkIdentity(settings, path, identity, controllers, self);
 
-        HeapBudget heap = settings.heap(dependencies.platform().heapBytes());
+        HeapBudget heap = settings.heap(dependencies.platform());
         // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
         FutureTask<StateStore> opening =
                 new FutureTask<>(() -> dependencies.platform().state(dependencies.files(), path.resolve("state")));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AclEntry;
@@ -69,8 +70,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class LimitsTest {
     private static final TopicPartition PARTITION = BrokerCalls.target("t", 0);
-
-    private static final long SMALL_HEAP_BYTES = 128 << 10;
 
     @TempDir
     private Path directory;
@@ -257,7 +256,7 @@ class LimitsTest {
 
     @Test
     void transactionMemory() throws Exception {
-        brokers.option("state.cache.bytes", "1MiB").assumeHeap(SMALL_HEAP_BYTES);
+        brokers.option("state.cache.bytes", "1MiB").limitHeap(HeapUse.TRANSACTIONS, 16 << 10);
         start();
         TransactionalProducer established = begin(calls.init("established", 0));
         List<TransactionalProducer> open = new ArrayList<>();
@@ -272,7 +271,7 @@ class LimitsTest {
 
     @Test
     void abortedTransactions() throws Exception {
-        brokers.option("state.cache.bytes", "1MiB").assumeHeap(SMALL_HEAP_BYTES);
+        brokers.option("state.cache.bytes", "1MiB").limitHeap(HeapUse.ABORTED_TRANSACTIONS, 8 << 10);
         start();
         var aborting = new AtomicReference<>(calls.init("aborting", 0));
         exhaust(Limit.ABORTED_TRANSACTIONS, ErrorReason.THROTTLED, _ -> {
@@ -289,7 +288,7 @@ class LimitsTest {
 
     @Test
     void groupMemory() throws Exception {
-        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        brokers.limitHeap(HeapUse.GROUPS, 32 << 10);
         start();
         commit("established", 1);
         var service = GroupServiceGrpc.newBlockingStub(brokers.channel(1));
@@ -323,31 +322,28 @@ class LimitsTest {
 
     @Test
     void replicas() throws Exception {
-        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        brokers.limitHeap(HeapUse.REPLICAS, 64 << 10);
         start();
-        exhaustWithATopic(Limit.REPLICAS);
+        exhaustWithATopic(Limit.REPLICAS, 0);
     }
 
     @Test
     void partitions() throws Exception {
-        // One or two brokers run out of room for replicas first.
-        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        brokers.limitHeap(HeapUse.METADATA, 64 << 10);
         start();
-        brokers.start(2);
-        brokers.start(3);
-        BrokerCalls.awaitReady(brokers);
-        exhaustWithATopic(Limit.PARTITIONS);
+        // The topics themselves take a part of the same memory.
+        exhaustWithATopic(Limit.PARTITIONS, 8);
     }
 
-    private void exhaustWithATopic(Limit limit) {
+    private void exhaustWithATopic(Limit limit, int unused) {
         var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
-        int room = (int) limit(limit).getMax() - 1;
+        int room = (int) limit(limit).getMax() - 1 - unused;
         BrokerCalls.create(brokers, 1, "wide", room, 1);
         TransactionCalls.eventually(() -> reports("LIMIT_NEAR", limit));
         assertEquals(ErrorReason.INVALID_PARTITIONS, TransactionCalls.reason(() -> {
             var _ = topics.createTopic(CreateTopicRequest.newBuilder()
                     .setName("more")
-                    .setPartitions(1)
+                    .setPartitions(unused + 1)
                     .build());
         }));
         assertEquals(1, limit(limit).getRejections());

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.io.ObjectStore;
@@ -40,6 +41,7 @@ public final class LocalBrokers implements AutoCloseable {
     private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.reserve();
     private volatile long heapBytes = Runtime.getRuntime().maxMemory();
+    private volatile Map<HeapUse, Long> heapMaximums = Map.of();
     private volatile Optional<ObjectStore> objectStore = Optional.empty();
     private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
@@ -183,17 +185,23 @@ public final class LocalBrokers implements AutoCloseable {
         heapBytes = bytes;
     }
 
+    /** Gives one row of the heap budget this maximum. Call it before any broker starts. */
+    public void limitHeap(HeapUse use, long bytes) {
+        heapMaximums = Map.of(use, bytes);
+    }
+
     /** Gives brokers that start later this store, in place of {@code object.store.url}. */
     public LocalBrokers objectStore(ObjectStore store) {
         objectStore = Optional.of(store);
         return this;
     }
 
-    private static BrokerPlatform customize(BrokerPlatform platform, long bytes, Optional<ObjectStore> store) {
+    private BrokerPlatform customize(BrokerPlatform platform, long bytes, Optional<ObjectStore> store) {
         InvocationHandler handler = (_, method, arguments) -> {
             try {
                 return switch (method.getName()) {
                     case "heapBytes" -> bytes;
+                    case "heapMaximums" -> heapMaximums;
                     case "objectStore" -> store;
                     default -> method.invoke(platform, arguments);
                 };
