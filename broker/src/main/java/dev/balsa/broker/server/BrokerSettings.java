@@ -388,13 +388,13 @@ public final class BrokerSettings {
                 FirstAdministrator.read(config, salts));
     }
 
-    HeapBudget heap(BrokerPlatform platform) {
-        Map<HeapUse, Long> maximums = new HashMap<>(platform.heapMaximums());
+    HeapBudget heap(long heapBytes, Map<HeapUse, Long> platformMaximums) {
+        Map<HeapUse, Long> maximums = new HashMap<>(platformMaximums);
         long cacheBytes = config.get(BrokerKeys.STATE_CACHE_BYTES);
         if (cacheBytes > 0) {
             maximums.put(HeapUse.STATE_CACHE, cacheBytes);
         }
-        return new HeapBudget(platform.heapBytes(), maximums);
+        return new HeapBudget(heapBytes, maximums);
     }
 
     BrokerCapacity capacity(HeapBudget heap) {

@@ -72,7 +72,8 @@ record BrokerStorage(
         ReplicaId self = new ReplicaId(identity.brokerId(), identity.incarnation());
         checkIdentity(settings, path, identity, controllers, self);
 
-        HeapBudget heap = settings.heap(dependencies.platform());
+        HeapBudget heap = settings.heap(
+                dependencies.platform().heapBytes(), dependencies.platform().heapMaximums());
         // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
         FutureTask<StateStore> opening =
                 new FutureTask<>(() -> dependencies.platform().state(dependencies.files(), path.resolve("state")));
