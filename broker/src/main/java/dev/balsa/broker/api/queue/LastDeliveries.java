@@ -97,7 +97,7 @@ public final class LastDeliveries {
         }
     }
 
-    /** Whether the member must get no records, since a last delivery is under way. */
+    /** Whether deliveries to the member are paused, because a last delivery is pending or in flight. */
     synchronized boolean isPaused(ShareMember member) {
         Claim claim = claims.get(member);
         return pauses.isPaused(member) || (claim != null && claim.isDelivered);
