@@ -15,17 +15,17 @@
     <module>proto</module>
     <module>common</module>
     <module>raft</module>
-    <module>log-io</module>
-    <module>test-support</module>
-    <module>simulation</module>
+    <module>log-store/log-io</module>
+    <module>chaos-tests/test-support</module>
+    <module>chaos-tests/raft-simulator</module>
     <module>log-store</module>
     <module>client</module>
     <module>broker</module>
-    <module>console</module>
-    <module>kafka</module>
-    <module>s3</module>
+    <module>broker/console</module>
+    <module>broker/kafka</module>
+    <module>log-store/s3</module>
     <module>cli</module>
-    <module>arch-tests</module>
+    <module>system-tests/arch-tests</module>
     <module>chaos-tests</module>
     <module>test-kit/junit</module>
     <module>bench</module>
@@ -139,7 +139,7 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
-        <artifactId>balsa-simulation</artifactId>
+        <artifactId>balsa-raft-simulator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

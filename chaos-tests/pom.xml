@@ -36,7 +36,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-simulation</artifactId>
+      <artifactId>balsa-raft-simulator</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

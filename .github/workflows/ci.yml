@@ -78,6 +78,6 @@ jobs:
         with:
           name: reports-${{ matrix.step }}
           path: |
-            */target/surefire-reports
-            */target/clusters/**/*.log
-            */target/clusters/**/*.jsonl
+            **/target/surefire-reports
+            **/target/clusters/**/*.log
+            **/target/clusters/**/*.jsonl

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 // Node.js would load the files as CommonJS, since no package.json lies beside them.
-const web = new URL('../../console/src/main/resources/dev/balsa/console/web/', import.meta.url);
+const web = new URL('../../broker/console/src/main/resources/dev/balsa/console/web/', import.meta.url);
 const load = (name) => {
   const source = readFileSync(new URL(name, web));
   return import(`data:text/javascript;base64,${source.toString('base64')}`);

@@ -38,7 +38,7 @@
       <fileMode>0644</fileMode>
       <excludes>
         <exclude>dev.balsa:balsa-chaos-tests</exclude>
-        <exclude>dev.balsa:balsa-simulation</exclude>
+        <exclude>dev.balsa:balsa-raft-simulator</exclude>
         <exclude>dev.balsa:balsa-test-support</exclude>
         <exclude>com.carrotsearch:hppc</exclude>
         <exclude>gg.jte:*</exclude>
@@ -53,7 +53,7 @@
       <useStrictFiltering>true</useStrictFiltering>
       <includes>
         <include>dev.balsa:balsa-chaos-tests</include>
-        <include>dev.balsa:balsa-simulation</include>
+        <include>dev.balsa:balsa-raft-simulator</include>
         <include>dev.balsa:balsa-test-support</include>
         <include>com.carrotsearch:hppc</include>
         <include>gg.jte:*</include>
