@@ -2,7 +2,6 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.AdminApi;
-import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.ElectionApi;
@@ -21,13 +20,14 @@ import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.produce.ProduceApi;
-import dev.balsa.broker.api.queue.QueueAdminApi;
-import dev.balsa.broker.api.queue.QueueApi;
-import dev.balsa.broker.api.queue.RedriveApi;
-import dev.balsa.broker.api.queue.ShareFetchApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.backup.BackupApi;
+import dev.balsa.broker.queue.api.QueueAdminApi;
+import dev.balsa.broker.queue.api.QueueApi;
+import dev.balsa.broker.queue.api.RedriveApi;
+import dev.balsa.broker.queue.api.ShareFetchApi;
 
 /** The entry point for front ends: all APIs of one broker. */
 public record BrokerApi(

@@ -3,7 +3,6 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;

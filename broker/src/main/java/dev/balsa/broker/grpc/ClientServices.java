@@ -2,7 +2,6 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.HistoryApi;
@@ -10,6 +9,7 @@ import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.search.SearchApi;
+import dev.balsa.broker.backup.BackupApi;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.peer.ForwardingChannels;

@@ -2,12 +2,12 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.queue.DeadLetterWriter;
-import dev.balsa.broker.api.queue.Demand;
-import dev.balsa.broker.api.queue.MemberPause;
-import dev.balsa.broker.api.queue.QueueApi;
-import dev.balsa.broker.api.queue.ShareFetchApi;
-import dev.balsa.broker.api.queue.ShareMember;
+import dev.balsa.broker.queue.api.DeadLetterWriter;
+import dev.balsa.broker.queue.api.Demand;
+import dev.balsa.broker.queue.api.MemberPause;
+import dev.balsa.broker.queue.api.QueueApi;
+import dev.balsa.broker.queue.api.ShareFetchApi;
+import dev.balsa.broker.queue.api.ShareMember;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.internal.v1.AcquireRecordsResponse;
 import dev.balsa.proto.internal.v1.AppendDeadLettersResponse;

@@ -2,7 +2,6 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.queue.QueueController;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.routing.TopicCreator;
 import dev.balsa.broker.error.Failure;
@@ -10,6 +9,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.queue.api.QueueController;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AddQueueRequest;

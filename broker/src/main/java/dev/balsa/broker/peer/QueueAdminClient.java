@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.api.queue.QueuePartitions;
+import dev.balsa.broker.queue.api.QueuePartitions;
 import dev.balsa.proto.internal.v1.DescribeQueuePartitionsRequest;
 import dev.balsa.proto.internal.v1.DescribeQueuePartitionsResponse;
 import dev.balsa.proto.internal.v1.QueueAdminPeerServiceGrpc;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.backup.BackupApi;
 import dev.balsa.broker.backup.BackupDependencies;
 import dev.balsa.broker.backup.BackupParticipant;
 import dev.balsa.broker.backup.BackupRequests;
@@ -14,6 +14,7 @@ import dev.balsa.broker.backup.Restores;
 import dev.balsa.broker.backup.StoreAgent;
 import dev.balsa.broker.backup.StoreScrubber;
 import dev.balsa.broker.backup.Suspects;
+import dev.balsa.broker.backup.partition.PartitionCaptures;
 import dev.balsa.broker.backup.restore.BackupRestorer;
 import dev.balsa.broker.backup.restore.RestoreAgent;
 import dev.balsa.broker.backup.restore.RestoreDependencies;
@@ -24,7 +25,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.SharedObjectStorage;
 import dev.balsa.broker.objectstore.StoreWitnesses;
-import dev.balsa.broker.partition.backup.PartitionCaptures;
 import dev.balsa.broker.peer.BackupClient;
 import dev.balsa.broker.peer.BackupPeerService;
 import dev.balsa.broker.peer.LogStartService;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.api.queue.QueueApi;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.LocalServer;
@@ -16,6 +15,7 @@ import dev.balsa.broker.peer.QueueAdminPeerService;
 import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.protocol.CallOrigin;
 import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.queue.api.QueueApi;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;

@@ -2,8 +2,8 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.queue.ShareFetchApi;
-import dev.balsa.broker.api.queue.ShareSessions;
+import dev.balsa.broker.queue.api.ShareFetchApi;
+import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ShareConnection;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.queue.ShareFetchApi;
+import dev.balsa.broker.queue.api.ShareFetchApi;
 import java.util.function.Consumer;
 
 /** A connection to the share sessions of one broker. Only the thread of its client may use it. */

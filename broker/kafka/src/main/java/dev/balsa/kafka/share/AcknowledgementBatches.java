@@ -2,7 +2,7 @@ package dev.balsa.kafka.share;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.partition.queue.ShareAck;
+import dev.balsa.broker.queue.leader.ShareAck;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,13 +2,13 @@ package dev.balsa.kafka.share;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.queue.ShareFetchApi;
-import dev.balsa.broker.api.queue.ShareFetchApi.Bounds;
-import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
-import dev.balsa.broker.api.queue.ShareSessions;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.queue.ShareAck;
+import dev.balsa.broker.queue.api.ShareFetchApi;
+import dev.balsa.broker.queue.api.ShareFetchApi.Bounds;
+import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
+import dev.balsa.broker.queue.api.ShareSessions;
+import dev.balsa.broker.queue.leader.ShareAck;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaConnection;

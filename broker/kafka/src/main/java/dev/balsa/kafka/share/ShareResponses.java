@@ -1,11 +1,11 @@
 package dev.balsa.kafka.share;
 
-import dev.balsa.broker.api.queue.ShareFetchApi;
-import dev.balsa.broker.api.queue.ShareFetchApi.Outcome;
-import dev.balsa.broker.api.queue.ShareSessions;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.partition.queue.AcquiredRange;
+import dev.balsa.broker.queue.api.ShareFetchApi;
+import dev.balsa.broker.queue.api.ShareFetchApi.Outcome;
+import dev.balsa.broker.queue.api.ShareSessions;
+import dev.balsa.broker.queue.leader.AcquiredRange;
 import dev.balsa.kafka.protocol.BatchRecords;
 import dev.balsa.kafka.protocol.KafkaCluster;
 import dev.balsa.kafka.protocol.KafkaErrors;

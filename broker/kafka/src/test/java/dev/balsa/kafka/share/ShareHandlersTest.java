@@ -2,8 +2,8 @@ package dev.balsa.kafka.share;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.api.queue.ShareFetchApi;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.queue.api.ShareFetchApi;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.UUID;

@@ -6,7 +6,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.partition.queue.QueueStats;
+import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.backup.partition.ReplicaRestore;
 import dev.balsa.broker.cluster.replica.RestoreProgress.Cause;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -10,7 +11,6 @@ import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.backup.ReplicaRestore;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;

@@ -5,7 +5,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueuesImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.partition.queue.QueueStats;
+import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.partition.queuestate.QueueStates;
+import dev.balsa.broker.queue.state.QueueStates;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.raft.log.Entry;

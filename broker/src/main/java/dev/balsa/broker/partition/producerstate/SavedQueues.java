@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.partition.queuestate.QueueStates;
+import dev.balsa.broker.queue.state.QueueStates;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;

@@ -36,7 +36,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
-import dev.balsa.broker.partition.queue.QueueDependencies;
+import dev.balsa.broker.queue.leader.QueueDependencies;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoObjectStorage;

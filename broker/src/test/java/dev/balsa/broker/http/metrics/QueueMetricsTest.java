@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
-import dev.balsa.broker.partition.queue.QueueStats;
+import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

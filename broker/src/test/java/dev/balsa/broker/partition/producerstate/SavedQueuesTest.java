@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
-import dev.balsa.broker.partition.queuestate.QueueChange;
-import dev.balsa.broker.partition.queuestate.QueueState;
-import dev.balsa.broker.partition.queuestate.RecordOutcome;
-import dev.balsa.broker.partition.queuestate.RecordRange;
-import dev.balsa.broker.partition.queuestate.RecordStatus;
-import dev.balsa.broker.partition.queuestate.SharePayload;
+import dev.balsa.broker.queue.state.QueueChange;
+import dev.balsa.broker.queue.state.QueueState;
+import dev.balsa.broker.queue.state.RecordOutcome;
+import dev.balsa.broker.queue.state.RecordRange;
+import dev.balsa.broker.queue.state.RecordStatus;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;

@@ -1,4 +1,0 @@
-package dev.balsa.broker.api.queue;
-
-/** Identifies a member's share session, at every broker. Each principal has its own member ids. */
-public record ShareMember(String group, String principal, String id) {}

@@ -1,5 +1,0 @@
-/** Uploads captured partitions to the object store, and turns them into logs again. */
-@NullMarked
-package dev.balsa.broker.partition.backup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The replicated state of a partition's queues, which every replica derives from SHARE entries. */
-@NullMarked
-package dev.balsa.broker.partition.queuestate;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Uploads closed segments to the object store, and deletes their local copies. */
-@NullMarked
-package dev.balsa.broker.partition.tiering;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,106 @@
+package dev.balsa.broker.queue.api;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.DeadLetterOwner;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.ShareOptions;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.Resource;
+
+/** Lets brokers copy only what the {@link DeadLetterOwner} could copy itself. Thread-safe. */
+record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, MemoryAccount memory) {
+    private static final String OPTION = GroupOptions.DEAD_LETTER_TOPIC.name();
+
+    /** Returns the owner as the caller of the write, if it may read the source and write the target now. */
+    RequestContext authorize(DeadLetterWriter.Origin origin, String target) throws FailureException {
+        MetadataImage image = metadata.image();
+        // The rights of one topic's owner say nothing about the previous topic.
+        if (!ShareOptions.text(image, origin.group(), GroupOptions.DEAD_LETTER_TOPIC)
+                .equals(target)) {
+            throw Failures.noLeader("the group's dead-letter topic is being changed")
+                    .toException();
+        }
+        DeadLetterOwner owner = DeadLetterOwner.of(image, origin.group())
+                .orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
+        RequestContext context = contextOf(owner);
+        Access access = accessControl.of(context);
+        require(access, AclOperation.READ, origin.topic());
+        require(access, AclOperation.WRITE, target);
+        for (String option : DeadLetterOwner.FAILURE_OPTIONS) {
+            DeadLetterOwner author =
+                    DeadLetterOwner.of(image, origin.group(), option).orElse(owner);
+            if (!author.equals(owner)) {
+                requireNoLeak(author, option, origin.topic(), target);
+            }
+        }
+        return context;
+    }
+
+    private RequestContext contextOf(DeadLetterOwner client) {
+        return new OwnerContext(new Principal(client.principal(), /* credentialId= */ 0), client.host(), memory);
+    }
+
+    /** Short locks or a low delivery limit can send all records to where their author can read them. */
+    private void requireNoLeak(DeadLetterOwner author, String option, String source, String target)
+            throws FailureException {
+        Access access = accessControl.of(contextOf(author));
+        Resource resource = Resource.topic(source);
+        if (access.allows(AclOperation.READ, Resource.topic(target)) && !access.allows(AclOperation.READ, resource)) {
+            throw Failure.of(
+                            resource.type().denial(),
+                            "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
+                                    + option
+                                    + ", may read the dead letters but is not allowed the operation READ on topic "
+                                    + TopicName.quoted(source)
+                                    + "; allow it with `balsa acl add`, or set that option again as another principal")
+                    .toException();
+        }
+    }
+
+    /** Health reports a denial. The audit log does not, because the retries would crowd out those of clients. */
+    private static void require(Access access, AclOperation operation, String topic) throws FailureException {
+        Resource resource = Resource.topic(topic);
+        if (!access.allows(operation, resource)) {
+            throw Failure.of(
+                            resource.type().denial(),
+                            "principal "
+                                    + TopicName.quoted(
+                                            access.context().principal().name())
+                                    + ", which has set it, is not allowed the operation " + operation + " on topic "
+                                    + TopicName.quoted(topic) + "; allow it with `balsa acl add`, or set the group's "
+                                    + OPTION + " again as a principal with both READ on the queue's topic and WRITE")
+                    .toException();
+        }
+    }
+
+    private record OwnerContext(Principal principal, String clientHost, MemoryAccount memory)
+            implements RequestContext {
+        @Override
+        public String listener() {
+            return PEER_LISTENER;
+        }
+
+        @Override
+        public long remainingNanos() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public void onCancel(Runnable handler) {}
+    }
+}

@@ -1,0 +1,199 @@
+package dev.balsa.broker.queue.leader;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.common.PartitionLeadership;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.core.RejectReason;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Connects a replica's queues to their callers and to Raft. Event loop only, except for {@link PartitionQueues}. */
+public final class QueuePath implements PartitionQueues {
+    /** The token of all SHARE proposals. */
+    public static final long TOKEN = Long.MIN_VALUE;
+
+    private interface Call<T> {
+        void start(QueueLeader leader, CompletableFuture<T> done) throws FailureException;
+    }
+
+    private final QueueHost host;
+    private final LostQueueState loss;
+    /** Null unless this replica leads a partition with queues. */
+    private @Nullable QueueLeader leader;
+    /** Whether this replica leads and has applied an entry of its term. */
+    private boolean isReady;
+
+    private boolean hasLogChanged;
+    private long chargedBytes;
+
+    public QueuePath(QueueHost host, LostQueueState loss) {
+        this.loss = loss;
+        this.host = host;
+    }
+
+    @Override
+    public CompletableFuture<ShareResult> share(ShareRequest request) {
+        return consume((led, done) -> led.queue(request.queueId()).share(request, done));
+    }
+
+    @Override
+    public CompletableFuture<Void> watch(long queueId, int maxRecords) {
+        return consume((led, done) -> led.queue(queueId).watch(maxRecords, done));
+    }
+
+    @Override
+    public CompletableFuture<Void> undo(long queueId, List<AcquiredRange> acquired) {
+        return call((led, done) -> led.queue(queueId).undo(acquired, done));
+    }
+
+    @Override
+    public CompletableFuture<Void> releaseHolder(long queueId, String holder, boolean mayBeWorking) {
+        return call((led, done) -> led.queue(queueId).releaseHolder(holder, mayBeWorking, done));
+    }
+
+    @Override
+    public CompletableFuture<Moved> reset(long queueId, long offset, boolean validateOnly) {
+        return call((led, done) -> led.queue(queueId).reset(offset, validateOnly, done));
+    }
+
+    @Override
+    public CompletableFuture<QueueStats> describe(long queueId) {
+        return call((led, done) -> {
+            QueuePolicy policy = led.policy(queueId);
+            host.confirmLeadership(done, () -> {
+                var _ = led.describe(policy).thenAccept(done::complete);
+            });
+        });
+    }
+
+    @Override
+    public CompletableFuture<List<QueueStats>> stats() {
+        CompletableFuture<List<QueueStats>> done = new CompletableFuture<>();
+        host.group().execute(() -> {
+            List<CompletableFuture<QueueStats>> parts = isReady && !loss.isLost()
+                    ? host.policies().stream()
+                            .map(policy -> leader().describe(policy))
+                            .toList()
+                    : List.of();
+            var _ = CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+                    .thenRun(() -> done.complete(
+                            parts.stream().map(CompletableFuture::resultNow).toList()));
+        });
+        return done;
+    }
+
+    @Override
+    public void onMetadataChanged() {
+        host.group().execute(this::followMetadata);
+    }
+
+    private void followMetadata() {
+        if (isReady
+                && !loss.isLost()
+                && (leader != null
+                        || host.hasState().getAsBoolean()
+                        || !host.policies().isEmpty())) {
+            leader().onMetadataChanged();
+        }
+    }
+
+    private <T> CompletableFuture<T> consume(Call<T> call) {
+        CompletableFuture<T> done = new CompletableFuture<>();
+        host.group().execute(() -> {
+            host.group().onClientWaiting();
+            start(call, done);
+        });
+        return done;
+    }
+
+    private <T> CompletableFuture<T> call(Call<T> call) {
+        CompletableFuture<T> done = new CompletableFuture<>();
+        host.group().execute(() -> start(call, done));
+        return done;
+    }
+
+    private <T> void start(Call<T> call, CompletableFuture<T> done) {
+        try {
+            if (!isReady) {
+                PartitionLeadership leadership = host.leadership();
+                throw (leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader()).toException();
+            }
+            if (loss.isLost()) {
+                throw Failure.of(ErrorReason.NO_LEADER, loss.describe()).toException();
+            }
+            call.start(leader(), done);
+        } catch (FailureException e) {
+            done.completeExceptionally(e);
+        }
+    }
+
+    private QueueLeader leader() {
+        if (leader == null) {
+            leader = new QueueLeader(host);
+        }
+        return leader;
+    }
+
+    /** Call it after the entry has been applied to the reads and to the committed state. */
+    public void onCommitted(Entry entry) {
+        if (!isReady) {
+            isReady = host.leadership().isLeaderIn(entry.term());
+            followMetadata();
+        } else if (entry.kind() != EntryKind.SHARE) {
+            hasLogChanged = true;
+        } else if (leader != null) {
+            leader.onCommitted();
+        }
+    }
+
+    /** Call it after a batch of entries, a snapshot or a halt. */
+    public void onStateChanged() {
+        if (hasLogChanged && leader != null) {
+            leader.onLogChanged();
+        }
+        hasLogChanged = false;
+        long bytes = host.leadership().isHalted() || !host.hasState().getAsBoolean()
+                ? 0
+                : host.committed().get().heapBytes();
+        if (bytes != chargedBytes) {
+            host.shared().memory().state.add(bytes - chargedBytes);
+            chargedBytes = bytes;
+        }
+    }
+
+    public void onRejected(RejectReason reason) {
+        if (leader != null) {
+            leader.onRejected(reason);
+        }
+    }
+
+    public void onLeadershipLost() {
+        isReady = false;
+        if (leader != null) {
+            leader.close();
+            leader = null;
+        }
+    }
+
+    public void tick() {
+        if (loss.tick()) {
+            followMetadata();
+        }
+        if (leader != null) {
+            leader.tick();
+        }
+    }
+
+    /** The time until a lock, a delay or a retry is due, or {@link Long#MAX_VALUE}. */
+    public long sleepNanos() {
+        return leader == null ? loss.sleepNanos() : leader.sleepNanos();
+    }
+
+    public boolean hasWaitingClients() {
+        return leader != null && leader.isWatched();
+    }
+}

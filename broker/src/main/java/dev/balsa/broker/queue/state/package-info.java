@@ -1,0 +1,5 @@
+/** The replicated state of a partition's queues, which every replica derives from SHARE entries. */
+@NullMarked
+package dev.balsa.broker.queue.state;
+
+import org.jspecify.annotations.NullMarked;
