@@ -2,7 +2,7 @@ package dev.balsa.bench.growth;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.v1.CommitOffsetsRequest;

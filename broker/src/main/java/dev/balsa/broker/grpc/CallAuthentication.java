@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.peer.protocol.CallPrincipal;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.CallPrincipal;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.LoginSession;

@@ -6,7 +6,7 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
 import dev.balsa.broker.grpc.limits.ForwardedCalls;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
-import dev.balsa.broker.peer.protocol.CallOrigin;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.BrokerTls;

@@ -11,8 +11,7 @@ import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.backup.BackupApi;
 import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.ForwardingChannels;
+import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
@@ -35,7 +34,7 @@ public final class ClientServices {
      * @param responses encodes fetch responses; must not reject tasks
      */
     public static List<ServerServiceDefinition> of(
-            BrokerApi api, ForwardingChannels channels, Executor responses, InstantSource wallClock) {
+            BrokerApi api, ForwardingCalls channels, Executor responses, InstantSource wallClock) {
         BrokerIdentity identity = api.identity();
         Forwarder forwarder = new Forwarder(channels.requests());
         Forwarder groupForwarder = new Forwarder(channels.groups());

@@ -6,7 +6,6 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.ExpireMemberResponse;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;

@@ -13,7 +13,6 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.peer.FetchClient;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;

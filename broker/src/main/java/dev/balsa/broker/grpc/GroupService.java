@@ -8,7 +8,6 @@ import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteGroupResponse;
 import dev.balsa.proto.v1.DescribeGroupRequest;

@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.routing.RedirectException;
-import dev.balsa.broker.peer.MaintenanceClient;
+import dev.balsa.broker.cluster.recovery.MaintenanceClient;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;

@@ -8,7 +8,6 @@ import dev.balsa.broker.api.admin.ElectionApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.ControllerCommand.Resizing;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.CancelReassignmentRequest;
 import dev.balsa.proto.v1.CancelReassignmentResponse;
 import dev.balsa.proto.v1.DeleteRecordsRequest;

@@ -7,7 +7,6 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.peer.Forwarder;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;

@@ -5,7 +5,6 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AddPartitionsResponse;
 import dev.balsa.proto.v1.AlterTopicRequest;

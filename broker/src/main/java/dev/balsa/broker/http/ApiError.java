@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Metadata;
 import io.grpc.Status;

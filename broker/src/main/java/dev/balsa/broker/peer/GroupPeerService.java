@@ -2,7 +2,7 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.coordinator.group.decide.GroupType;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FindGroupTypeRequest;
 import dev.balsa.proto.internal.v1.FindGroupTypeResponse;
 import dev.balsa.proto.internal.v1.GroupPeerServiceGrpc;

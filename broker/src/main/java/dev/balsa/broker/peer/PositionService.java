@@ -3,7 +3,7 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.GetPositionsResponse;
 import dev.balsa.proto.internal.v1.Position;

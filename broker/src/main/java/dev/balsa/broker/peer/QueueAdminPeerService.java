@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.broker.queue.api.QueuePartitions;
 import dev.balsa.proto.internal.v1.DescribeQueuePartitionsRequest;
 import dev.balsa.proto.internal.v1.DescribeQueuePartitionsResponse;

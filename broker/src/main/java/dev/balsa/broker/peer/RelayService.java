@@ -9,7 +9,7 @@ import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.RelayRequest;

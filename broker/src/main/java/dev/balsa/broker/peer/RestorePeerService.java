@@ -3,7 +3,7 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.restore.RestoreAgent;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetRestoreProgressRequest;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import dev.balsa.proto.internal.v1.ImportRowsRequest;

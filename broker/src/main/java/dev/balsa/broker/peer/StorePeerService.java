@@ -3,7 +3,7 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.StoreAgent;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FindObjectRequest;
 import dev.balsa.proto.internal.v1.FindObjectResponse;
 import dev.balsa.proto.internal.v1.ListRemoteSegmentsRequest;

@@ -1,15 +1,15 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.transaction.TransactionMessages;
 import dev.balsa.broker.api.transaction.TransactionPeers;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
-import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.proto.internal.v1.AbortUnfinishedRequest;
 import dev.balsa.proto.internal.v1.AbortUnfinishedResponse;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;

@@ -4,6 +4,9 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.routing.ControllerClient;
+import dev.balsa.broker.api.routing.ControllerHandler;
+import dev.balsa.broker.api.routing.ControllerService;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
@@ -11,28 +14,25 @@ import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreMonitor;
+import dev.balsa.broker.cluster.health.ReportClient;
+import dev.balsa.broker.cluster.health.ReportService;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
+import dev.balsa.broker.cluster.recovery.MaintenanceClient;
+import dev.balsa.broker.cluster.recovery.RecoveryService;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
+import dev.balsa.broker.cluster.replica.RebuildService;
+import dev.balsa.broker.cluster.replica.RepairClient;
+import dev.balsa.broker.cluster.replica.RepairService;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.grpc.CallerVerification;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.peer.CallerVerification;
-import dev.balsa.broker.peer.ControllerClient;
-import dev.balsa.broker.peer.ControllerHandler;
-import dev.balsa.broker.peer.ControllerService;
-import dev.balsa.broker.peer.ForwardingChannels;
-import dev.balsa.broker.peer.MaintenanceClient;
-import dev.balsa.broker.peer.RebuildService;
-import dev.balsa.broker.peer.RecoveryService;
-import dev.balsa.broker.peer.RepairClient;
-import dev.balsa.broker.peer.RepairService;
-import dev.balsa.broker.peer.ReportClient;
-import dev.balsa.broker.peer.ReportService;
+import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.broker.security.BrokerTls;
@@ -61,7 +61,7 @@ final class ControlPlane {
     final KnownLeaders leaders;
     final BrokerChannels peerChannels;
     final BrokerChannels relayChannels;
-    final ForwardingChannels forwarding;
+    final ForwardingCalls forwarding;
     final ControllerClient controller;
     final DiskMonitor disk;
     final ClientMemory memory;
@@ -114,7 +114,7 @@ final class ControlPlane {
         relayChannels = context.openChannels("relayed requests", addresses::endpoint, reconnects)
                 .with(caller);
         IntFunction<String> forwardTo = id -> metadata.image().broker(id) == null ? "" : addresses.endpoint(id);
-        forwarding = new ForwardingChannels(
+        forwarding = new ForwardingCalls(
                 context.openChannels("forwarded requests", forwardTo, reconnects)
                         .with(caller),
                 context.openChannels("forwarded fetches", forwardTo, reconnects).with(caller),

@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.peer.CallerVerification;
-import dev.balsa.broker.peer.protocol.CallOrigin;
+import dev.balsa.broker.grpc.CallerVerification;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.security.WrongPortLog;
 import io.grpc.Grpc;
 import io.grpc.HandlerRegistry;

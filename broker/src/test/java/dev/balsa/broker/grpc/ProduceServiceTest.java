@@ -9,7 +9,7 @@ import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.error.ErrorReason;

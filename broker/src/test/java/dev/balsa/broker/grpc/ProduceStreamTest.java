@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.ProducerStamp;

@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.partition.produce.Acks;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.proto.v1.FetchServiceGrpc;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.proto.fault.v1alpha1.DropMessages;
 import dev.balsa.proto.fault.v1alpha1.ExpireMemberRequest;
 import dev.balsa.proto.fault.v1alpha1.Fault;

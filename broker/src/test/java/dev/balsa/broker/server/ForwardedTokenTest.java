@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.broker.peer.protocol.CallOrigin;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;

@@ -3,7 +3,7 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.Message;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.CallOptions;
 import io.grpc.Channel;

@@ -3,7 +3,7 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.EndTransactionRequest;
 import dev.balsa.proto.v1.EndTransactionResponse;

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.scripted;
 
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.StatusRuntimeException;

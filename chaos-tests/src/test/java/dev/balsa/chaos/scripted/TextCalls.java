@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.workload.FailedCall;
 import dev.balsa.proto.v1.ConfigServiceGrpc;

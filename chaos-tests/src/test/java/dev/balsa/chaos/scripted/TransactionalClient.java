@@ -3,7 +3,7 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeTransactionRequest;

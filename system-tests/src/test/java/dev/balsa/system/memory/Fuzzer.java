@@ -1,7 +1,7 @@
 package dev.balsa.system.memory;
 
 import com.google.protobuf.Descriptors;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.CallOptions;

@@ -2,7 +2,7 @@ package dev.balsa.system.memory;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;

@@ -2,8 +2,8 @@ package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.limit.Limit;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;

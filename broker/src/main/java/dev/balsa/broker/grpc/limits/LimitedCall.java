@@ -2,7 +2,7 @@ package dev.balsa.broker.grpc.limits;
 
 import com.google.protobuf.MessageLite;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;

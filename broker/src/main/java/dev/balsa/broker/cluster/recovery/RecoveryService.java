@@ -1,8 +1,6 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.cluster.recovery.LocalRecovery;
-import dev.balsa.broker.cluster.recovery.RecoveryStep;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FenceRequest;
 import dev.balsa.proto.internal.v1.FenceResponse;
 import dev.balsa.proto.internal.v1.ForceQuorumsRequest;

@@ -1,14 +1,10 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.queue.api;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.queue.api.DeadLetterWriter;
-import dev.balsa.broker.queue.api.DeliveryPeers;
-import dev.balsa.broker.queue.api.Demand;
-import dev.balsa.broker.queue.api.LastDeliveries;
-import dev.balsa.broker.queue.api.MemberPause;
+import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.proto.internal.v1.AcquireRecordsRequest;
 import dev.balsa.proto.internal.v1.AcquireRecordsResponse;
 import dev.balsa.proto.internal.v1.AppendDeadLettersRequest;
@@ -29,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Carries the records and acknowledgements of queues to other brokers. */
-public record QueueDeliveryClient(String clusterId, ForwardingChannels channels)
+public record QueueDeliveryClient(String clusterId, ForwardingCalls channels)
         implements DeliveryPeers, LastDeliveries.Peers {
     /** Independent of the client's deadline: records in a late response can be given back, those in a lost one not. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);

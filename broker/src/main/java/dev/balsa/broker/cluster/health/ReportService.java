@@ -1,9 +1,8 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetReportRequest;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.proto.internal.v1.PingRequest;

@@ -1,10 +1,11 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.grpc.CallerVerification;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetFeaturesRequest;

@@ -1,7 +1,6 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.backup;
 
-import dev.balsa.broker.backup.BackupParticipant;
-import dev.balsa.broker.backup.BackupPeers;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
 import dev.balsa.proto.internal.v1.AdvanceCutResponse;
 import dev.balsa.proto.internal.v1.BackupPeerServiceGrpc;

@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

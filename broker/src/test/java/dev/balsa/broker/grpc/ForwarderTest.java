@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.grpc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,7 +12,8 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.DeleteTopicRequest;

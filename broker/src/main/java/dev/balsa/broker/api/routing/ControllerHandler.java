@@ -1,8 +1,7 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.routing.TopicCreator;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;

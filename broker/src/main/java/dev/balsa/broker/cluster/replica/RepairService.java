@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.replica;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.partition.compaction.PrefixChunk;

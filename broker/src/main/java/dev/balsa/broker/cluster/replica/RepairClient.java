@@ -1,9 +1,9 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.replica;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.cluster.replica.EntrySource;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;

@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.grpc.protocol;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Quotas;

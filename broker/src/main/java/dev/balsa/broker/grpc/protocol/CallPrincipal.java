@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.grpc.protocol;
 
 import dev.balsa.broker.security.access.Principal;
 import io.grpc.Context;

@@ -1,14 +1,15 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchRequest;

@@ -1,16 +1,15 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.cluster.recovery.BrokerInspection;
-import dev.balsa.broker.cluster.recovery.LocalRecovery;
-import dev.balsa.broker.cluster.recovery.RecoveryPeers;
-import dev.balsa.broker.cluster.recovery.RecoveryStep;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.peer.protocol.CallOrigin;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.CallerVerification;
+import dev.balsa.broker.grpc.protocol.CallOrigin;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
+import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.FenceRequest;
 import dev.balsa.proto.internal.v1.ForceQuorumsRequest;

@@ -1,8 +1,5 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.cluster.recovery.BrokerInspection;
-import dev.balsa.broker.cluster.recovery.RecoveryStep;
-import dev.balsa.broker.cluster.recovery.Survivor;
 import dev.balsa.proto.internal.v1.ForcedGroup;
 import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.InspectedReplica;

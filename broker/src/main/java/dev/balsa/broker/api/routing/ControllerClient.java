@@ -1,14 +1,13 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.routing.KnownLeaders;
-import dev.balsa.broker.api.routing.TopicCreator;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.queue.api.QueueController;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;

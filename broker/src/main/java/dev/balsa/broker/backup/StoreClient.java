@@ -1,8 +1,7 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.backup.StoreAgent;
-import dev.balsa.broker.backup.StorePeers;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.proto.internal.v1.FindObjectRequest;
 import dev.balsa.proto.internal.v1.FindObjectResponse;

@@ -1,6 +1,6 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.api.routing;
 
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.AddQueueRequest;
 import dev.balsa.proto.internal.v1.AddQueueResponse;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;

@@ -1,7 +1,6 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.backup.restore.RestoreAgent;
-import dev.balsa.broker.backup.restore.RestorePeers;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
 import dev.balsa.proto.internal.v1.GetRestoreProgressRequest;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;

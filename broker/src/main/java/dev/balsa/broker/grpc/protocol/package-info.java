@@ -3,6 +3,6 @@
  * gRPC services.
  */
 @NullMarked
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.grpc.protocol;
 
 import org.jspecify.annotations.NullMarked;

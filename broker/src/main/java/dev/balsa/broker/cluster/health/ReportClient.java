@@ -1,9 +1,8 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.cluster.health.BrokerReport;
-import dev.balsa.broker.cluster.health.HealthPeers;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.proto.internal.v1.GetReportRequest;
 import dev.balsa.proto.internal.v1.PingRequest;

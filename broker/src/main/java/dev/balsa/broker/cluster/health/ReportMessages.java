@@ -1,7 +1,5 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.health.BrokerConditions;
-import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.partition.common.TieringStatus;

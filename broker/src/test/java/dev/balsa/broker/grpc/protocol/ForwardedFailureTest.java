@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.grpc.protocol;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

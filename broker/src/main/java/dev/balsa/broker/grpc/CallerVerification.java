@@ -1,7 +1,8 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
+import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.ClientInterceptor;
 import io.grpc.Metadata;

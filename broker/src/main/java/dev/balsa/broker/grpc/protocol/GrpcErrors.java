@@ -1,4 +1,4 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.grpc.protocol;
 
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;

@@ -1,9 +1,9 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.cluster.replica;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.cluster.replica.RebuildPeers;
-import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.grpc.protocol.UnaryCalls;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
 import dev.balsa.proto.internal.v1.RebuildServiceGrpc;
