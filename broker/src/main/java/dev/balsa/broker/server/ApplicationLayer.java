@@ -139,7 +139,13 @@ record ApplicationLayer(
                 access);
         var startOffsets = new StartOffsets(partitions, positions, context.wallClock(), clock);
         var queueResolver = new QueueResolver(
-                metadata, control.controller, groupTypes, startOffsets, visibility, propagation, threads.control());
+                metadata,
+                control.controller,
+                groupTypes,
+                startOffsets,
+                machines.metadataBarrier,
+                propagation,
+                threads.control());
         var ledQueues = new QueuePartitions(metadata, partitions, threads.control(), /* leaders= */ null);
         var queueAdmin = new QueueAdminApi(
                 metadata,

@@ -83,6 +83,7 @@ public final class Broker implements AutoCloseable {
             machines = new StateMachines(context, metadata, replication);
             control = new ControlPlane(
                     context, node, membership.detector(), metadata, replication, machines, this::registration);
+            machines.metadataBarrier.connect(control.controller::readMetadataVersion);
             RequestMetrics requests = settings.httpListener().isEmpty()
                     ? null
                     : new RequestMetrics(
@@ -257,10 +258,7 @@ public final class Broker implements AutoCloseable {
     private long nextTickMs() {
         // An observer of the metadata log never quiesces.
         int observers = machines.controllerVoters().contains(context.storage().self()) ? 0 : 1;
-        boolean isIdle = replication.host.awakeReplicas() <= observers
-                && isReady()
-                && control.conditions.isIdle()
-                && machines.metadataBarrier.isIdle();
+        boolean isIdle = replication.host.awakeReplicas() <= observers && isReady() && control.conditions.isIdle();
         long sleepMs = isIdle ? TimeUnit.NANOSECONDS.toMillis(control.session.sleepNanos()) + 1 : 0;
         return Math.clamp(sleepMs, TICK_INTERVAL_MS, MAX_IDLE_TICK_INTERVAL_MS);
     }
@@ -269,7 +267,6 @@ public final class Broker implements AutoCloseable {
         control.disk.poll();
         control.conditions.tick();
         control.session.tick();
-        machines.metadataBarrier.tick(control.controller::readMetadataVersion);
         boolean ready = isReady();
         if (ready) {
             replication.elections.expectNewGroupsFrom(metadata.image().nextGroupId());

@@ -118,7 +118,7 @@ final class StateMachines {
         ControllerSettings controllerSettings = settings.controller(
                 context.dependencies().ids(), !context.objects().url().isEmpty());
         leaderships = replication.leaderships;
-        metadataBarrier = new MetadataBarrier(metadata, context.clock());
+        metadataBarrier = new MetadataBarrier(metadata, context.clock(), context.threads()::scheduleUnlessStopped);
         topicDefaults = settings.topicDefaults(context.brokerId());
 
         retention = settings.retention(

@@ -185,7 +185,7 @@ public final class ControllerClient implements ControllerLink, QueueController {
                 request);
     }
 
-    @Override
+    /** Returns a metadata version that includes every change acknowledged before this call. */
     public CompletableFuture<Long> readMetadataVersion() {
         ReadMetadataVersionRequest request = ReadMetadataVersionRequest.newBuilder()
                 .setClusterId(identity.clusterId())

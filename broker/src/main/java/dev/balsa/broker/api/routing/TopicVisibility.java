@@ -46,11 +46,6 @@ public final class TopicVisibility {
         return await(() -> leaders.leader(partition.group()).leaderId() == brokerId, PROPAGATION_WAIT_NANOS);
     }
 
-    /** Completes with true once this broker has applied the metadata version, or with false after a short timeout. */
-    public CompletableFuture<Boolean> awaitVersion(long version) {
-        return await(() -> metadata.image().version() >= version, PROPAGATION_WAIT_NANOS);
-    }
-
     private boolean hasLeaders(@Nullable TopicImage topic) {
         return topic != null
                 && topic.partitions().stream()

@@ -10,7 +10,4 @@ public interface QueueController {
     CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets);
 
     CompletableFuture<?> deleteQueues(List<Long> queueIds);
-
-    /** Returns a metadata version that includes every change acknowledged before this call. */
-    CompletableFuture<Long> readMetadataVersion();
 }

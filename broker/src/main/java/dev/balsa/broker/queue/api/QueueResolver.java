@@ -5,7 +5,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataPropagation;
 import dev.balsa.broker.api.group.GroupTypes;
-import dev.balsa.broker.api.routing.TopicVisibility;
+import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.controller.FeatureControl;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
@@ -43,7 +43,7 @@ public final class QueueResolver {
     private final StartOffsets startOffsets;
     private final MetadataPropagation propagation;
     private final ScheduledExecutorService timer;
-    private final MetadataCatchUp catchUp;
+    private final MetadataBarrier barrier;
     private final Map<Name, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
 
     public QueueResolver(
@@ -51,7 +51,7 @@ public final class QueueResolver {
             QueueController controller,
             GroupTypes groupTypes,
             StartOffsets startOffsets,
-            TopicVisibility visibility,
+            MetadataBarrier barrier,
             MetadataPropagation propagation,
             ScheduledExecutorService timer) {
         this.metadata = metadata;
@@ -60,8 +60,7 @@ public final class QueueResolver {
         this.startOffsets = startOffsets;
         this.propagation = propagation;
         this.timer = timer;
-        this.catchUp =
-                new MetadataCatchUp(() -> controller.readMetadataVersion().thenCompose(visibility::awaitVersion));
+        this.barrier = barrier;
     }
 
     /**
@@ -93,7 +92,11 @@ public final class QueueResolver {
 
     /** Returns local metadata with every change acknowledged before this call, or fails with {@code NO_LEADER}. */
     public CompletableFuture<MetadataImage> catchUp() {
-        return catchUp.await().thenApply(_ -> metadata.image());
+        return barrier.await()
+                .thenCompose(isCurrent -> isCurrent
+                        ? CompletableFuture.completedFuture(metadata.image())
+                        : Futures.failed(Failures.noLeader(
+                                "this broker cannot get the current queues from the active controller")));
     }
 
     static @Nullable QueueImage lookUp(MetadataImage image, String group, String topicName) {
