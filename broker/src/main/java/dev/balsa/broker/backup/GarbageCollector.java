@@ -11,6 +11,7 @@ import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.internal.v1.CommittedLogStart;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import java.time.Duration;
@@ -261,7 +262,7 @@ public final class GarbageCollector {
             failure = "";
         } else {
             Failure cause = Futures.failure(thrown);
-            delayMs = Math.min(delayMs, MIN_RETRY_MS << Math.min(failures++, 20));
+            delayMs = Backoff.exponential(MIN_RETRY_MS, delayMs, ++failures);
             // An election may outlast the first retries.
             if (failures >= FAILURES_BEFORE_REPORT * (cause.reason() == ErrorReason.NO_LEADER ? 2 : 1)) {
                 boolean isNew = failure.isEmpty();

@@ -3,6 +3,7 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -66,7 +67,7 @@ public final class JobSupervisor {
                     new Active(job, stored.get().hasRestore() ? restores.apply(job) : new BackupRunner(broker, job));
             active = started;
             LOG.info("{} is running", name(job.status()));
-            run(started, MIN_BACKOFF_MS);
+            run(started, 0);
         }
     }
 
@@ -80,7 +81,7 @@ public final class JobSupervisor {
                 : stored;
     }
 
-    private void run(Active current, long backoffMs) {
+    private void run(Active current, int failures) {
         if (!current.equals(active)) {
             return;
         }
@@ -96,8 +97,9 @@ public final class JobSupervisor {
                         }
                         job.retrying(cause);
                     }
-                    long nextMs = thrown == null ? MIN_BACKOFF_MS : Math.min(2 * backoffMs, MAX_BACKOFF_MS);
-                    broker.thread().schedule(() -> run(current, nextMs), TimeUnit.MILLISECONDS.toNanos(nextMs));
+                    int failed = thrown == null ? 0 : failures + 1;
+                    long nextMs = Backoff.exponential(MIN_BACKOFF_MS, MAX_BACKOFF_MS, failed + 1);
+                    broker.thread().schedule(() -> run(current, failed), TimeUnit.MILLISECONDS.toNanos(nextMs));
                 });
     }
 

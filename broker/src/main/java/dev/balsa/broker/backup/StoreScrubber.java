@@ -10,6 +10,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupManifest;
@@ -82,7 +83,7 @@ public final class StoreScrubber {
                 failures = thrown == null ? 0 : failures + 1;
                 error = thrown == null ? "" : Futures.failure(thrown).message();
                 isReported = failures >= FAILURES_BEFORE_REPORT;
-                notBeforeNanos = after(Math.min(MIN_CHECK_INTERVAL_MS, MIN_RETRY_MS << Math.min(failures, 20)) / 2);
+                notBeforeNanos = after(Backoff.exponential(MIN_RETRY_MS, MIN_CHECK_INTERVAL_MS, failures + 1) / 2);
                 if (failures == FAILURES_BEFORE_REPORT) {
                     LOG.warn("The scrub of the object store keeps failing: {}", error);
                 }

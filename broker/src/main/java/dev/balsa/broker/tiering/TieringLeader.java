@@ -9,6 +9,7 @@ import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.broker.tiering.TieringPlan.Step;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.ControlPayload;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
 final class TieringLeader {
     private static final Logger LOG = LoggerFactory.getLogger(TieringLeader.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final int MAX_DOUBLINGS = 5;
+    private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(16);
 
     /** @param sinceNanos from when the age of the lag counts */
     record Progress(long lagBytes, long sinceNanos, String error) {
@@ -335,7 +336,7 @@ final class TieringLeader {
                 LOG.warn("{}: {}", replica.log(), failure);
             }
             failedStep = step;
-            retryNanos = replica.clock().nanos() + (RETRY_NANOS << Math.min(failures++, MAX_DOUBLINGS));
+            retryNanos = replica.clock().nanos() + Backoff.exponential(RETRY_NANOS, MAX_RETRY_NANOS, ++failures);
         }
         advance();
     }

@@ -223,7 +223,7 @@ final class Membership {
         earlyResponses = epochAdvanced || nowMs - sent.atMs() >= sent.holdMs() / 2 ? 0 : earlyResponses + 1;
         dueMs = earlyResponses == 0
                 ? nowMs
-                : nowMs + Math.min(intervalMs, EARLY_RESPONSE_BACKOFF_MS << Math.min(10, earlyResponses - 1));
+                : nowMs + Backoff.exponential(EARLY_RESPONSE_BACKOFF_MS, intervalMs, earlyResponses);
     }
 
     private void onFailure(BrokerFailure failure, long nowMs) {

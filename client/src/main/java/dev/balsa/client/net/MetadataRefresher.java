@@ -246,7 +246,7 @@ public final class MetadataRefresher {
 
     private long backoffMs() {
         long quickMs = Math.max(1, backoff.initialMs() / 2);
-        int doublings = Math.min(20, Math.max(0, consecutiveAttempts - FAST_ATTEMPTS));
-        return backoff.jittered(Math.min(Math.max(quickMs, backoff.maxMs()), quickMs << doublings));
+        long maxMs = Math.max(quickMs, backoff.maxMs());
+        return backoff.jittered(Backoff.exponential(quickMs, maxMs, consecutiveAttempts - FAST_ATTEMPTS + 1));
     }
 }

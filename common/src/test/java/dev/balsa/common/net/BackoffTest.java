@@ -19,4 +19,15 @@ class BackoffTest {
             }
         }
     }
+
+    @Test
+    void delayWithoutJitterDoublesUpToTheMaximumAndNeverOverflows() {
+        assertEquals(100, Backoff.exponential(100, 500, 0));
+        assertEquals(100, Backoff.exponential(100, 500, 1));
+        assertEquals(400, Backoff.exponential(100, 500, 3));
+        assertEquals(500, Backoff.exponential(100, 500, 4));
+        assertEquals(50, Backoff.exponential(100, 50, 1));
+        assertEquals(Long.MAX_VALUE, Backoff.exponential(100, Long.MAX_VALUE, Integer.MAX_VALUE));
+        assertEquals(0, Backoff.exponential(0, 500, Integer.MAX_VALUE));
+    }
 }

@@ -5,6 +5,7 @@ import dev.balsa.broker.backup.RunningJob;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.net.Backoff;
 import java.util.concurrent.CompletableFuture;
 
 /** Repeats the tasks of a job through outages, for as long as the job runs. */
@@ -40,7 +41,8 @@ final class RetriedTasks extends RestoreTasks {
         return result;
     }
 
-    private <T> void attempt(Futures.Start<T> task, CompletableFuture<T> result, long delayMs, int permanentFailures) {
+    private <T> void attempt(Futures.Start<T> task, CompletableFuture<T> result, int retries, int permanentFailures) {
+        long delayMs = retries == 0 ? 0 : Backoff.exponential(MIN_DELAY_MS, MAX_DELAY_MS, retries);
         var _ = job.delay(delayMs)
                 .thenCompose(_ -> start(task))
                 .whenCompleteAsync(
@@ -60,7 +62,7 @@ final class RetriedTasks extends RestoreTasks {
                             if (delayMs >= MAX_DELAY_MS / 4) {
                                 job.retrying(failure.message());
                             }
-                            attempt(task, result, Math.clamp(2 * delayMs, MIN_DELAY_MS, MAX_DELAY_MS), failures);
+                            attempt(task, result, retries + 1, failures);
                         },
                         job.executor());
     }

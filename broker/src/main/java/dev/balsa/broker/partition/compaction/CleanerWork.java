@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.compaction;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.common.net.Backoff;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
@@ -26,7 +27,7 @@ final class CleanerWork {
     private final CleanerSettings settings;
     private volatile @Nullable String failure;
     private long retryAtNanos;
-    private long retryDelayNanos;
+    private int failures;
 
     CleanerWork(CleanableReplica replica, CleanerSettings settings) {
         this.replica = replica;
@@ -116,8 +117,8 @@ final class CleanerWork {
         if (failure == null) {
             LOG.error("Failed to compact {}; retrying. Other partitions are not affected", name(), cause);
         }
-        retryDelayNanos = failure == null ? FIRST_RETRY_NANOS : Math.min(MAX_RETRY_NANOS, 2 * retryDelayNanos);
-        retryAtNanos = nowNanos + retryDelayNanos;
+        failures = failure == null ? 1 : failures + 1;
+        retryAtNanos = nowNanos + Backoff.exponential(FIRST_RETRY_NANOS, MAX_RETRY_NANOS, failures);
         failure = name() + ": " + (cause instanceof IOException ? cause.getMessage() : cause.toString());
     }
 }

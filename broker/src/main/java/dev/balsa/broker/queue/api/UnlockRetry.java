@@ -1,6 +1,7 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.common.net.Backoff;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,7 @@ final class UnlockRetry {
     private final Futures.Start<Void> call;
     private final long deadlineNanos;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private int failures;
 
     private UnlockRetry(DeliveryDependencies shared, Futures.Start<Void> call) {
         this.shared = shared;
@@ -31,27 +33,27 @@ final class UnlockRetry {
     /** Fails with the last error once it is not retriable, the time is up or the broker stops. */
     static CompletableFuture<Void> start(DeliveryDependencies shared, Futures.Start<Void> call) {
         var retry = new UnlockRetry(shared, call);
-        retry.attempt(MIN_BACKOFF_MS);
+        retry.attempt();
         return retry.done;
     }
 
-    private void attempt(long backoffMs) {
+    private void attempt() {
         var _ = Futures.attempt(call).whenComplete((_, thrown) -> {
             if (thrown == null) {
                 done.complete(null);
-            } else if (!Futures.failure(thrown).reason().isRetriable() || !scheduleAttempt(backoffMs)) {
+            } else if (!Futures.failure(thrown).reason().isRetriable() || !scheduleAttempt()) {
                 done.completeExceptionally(thrown);
             }
         });
     }
 
-    private boolean scheduleAttempt(long backoffMs) {
+    private boolean scheduleAttempt() {
         if (shared.clock().nanos() - deadlineNanos >= 0) {
             return false;
         }
+        long backoffMs = Backoff.exponential(MIN_BACKOFF_MS, MAX_BACKOFF_MS, ++failures);
         try {
-            var _ = shared.timer()
-                    .schedule(() -> attempt(Math.min(2 * backoffMs, MAX_BACKOFF_MS)), backoffMs, TimeUnit.MILLISECONDS);
+            var _ = shared.timer().schedule(this::attempt, backoffMs, TimeUnit.MILLISECONDS);
             return true;
         } catch (RejectedExecutionException stopped) {
             return false;

@@ -5,6 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordRange;
+import dev.balsa.common.net.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ final class DeadLetterPath {
     private String lastError = "";
     private int inFlight;
     private long inFlightBytes;
-    private long retryMs = MIN_RETRY_MS;
+    private int pauses;
     private long pausedUntilNanos;
 
     DeadLetterPath(QueueHost host, WorkingState working, QueueClock clock, Runnable wake) {
@@ -252,18 +253,18 @@ final class DeadLetterPath {
             awaited = null;
         }
         failing.subSet(range.firstOffset(), range.endOffset()).clear();
-        retryMs = failing.isEmpty() ? MIN_RETRY_MS : retryMs;
+        pauses = failing.isEmpty() ? 0 : pauses;
     }
 
     private void retry(RecordRange range, String error) {
         host.branches().mark(RareBranch.DEAD_LETTER_RETRIED);
         failing.add(range.firstOffset());
         lastError = "the record at offset " + range.firstOffset() + " cannot be dead-lettered: " + error;
-        working.schedule(range, clock.inMs(retryMs));
+        working.schedule(range, clock.inMs(Backoff.exponential(MIN_RETRY_MS, MAX_RETRY_MS, pauses + 1)));
         // The pause bounds the rate of attempts when thousands of letters fail.
         if (clock.nanos() >= pausedUntilNanos) {
             pausedUntilNanos = clock.inMs(MIN_RETRY_MS);
-            retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs);
+            pauses++;
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.queue.leader;
 
 import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.common.net.Backoff;
 
 /**
  * What the metadata says about a queue in one partition.
@@ -33,6 +34,6 @@ public record QueuePolicy(
     }
 
     long backoffAfter(int deliveryCount) {
-        return (long) Math.min((double) maxBackoffMs, Math.scalb((double) backoffMs, deliveryCount - 1));
+        return Backoff.exponential(backoffMs, maxBackoffMs, deliveryCount);
     }
 }

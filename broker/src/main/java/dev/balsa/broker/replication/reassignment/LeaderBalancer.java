@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.reassignment;
 
+import dev.balsa.common.net.Backoff;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
@@ -30,7 +31,7 @@ final class LeaderBalancer {
     private @Nullable ReplicaId candidate;
     private long healthySinceNanos;
     private long failedNanos;
-    private long backoffNanos;
+    private int failures;
     private boolean isBackingOff;
 
     LeaderBalancer(RaftGroupId group) {
@@ -54,7 +55,8 @@ final class LeaderBalancer {
         ReplicaId watched = status.term() == term ? candidate : null;
         term = status.term();
         candidate = null;
-        isBackingOff = backoffNanos > 0 && nowNanos - failedNanos < backoffNanos;
+        isBackingOff = failures > 0
+                && nowNanos - failedNanos < Backoff.exponential(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, failures);
         if (preferred.equals(status.self()) || isBackingOff) {
             return null;
         }
@@ -93,11 +95,11 @@ final class LeaderBalancer {
     /** A failed transfer pauses writes for an election timeout, so it is repeated less and less often. */
     void onTransferFailed(long nowNanos) {
         failedNanos = nowNanos;
-        backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
+        failures++;
     }
 
     void onTransferred() {
-        backoffNanos = 0;
+        failures = 0;
     }
 
     private static Stream<ReplicaId> eligible(List<ReplicaId> target, LeaderPreference preference) {
