@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.cluster.health.ScrubFindings;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.metadata.BackupState;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.admin.ActivityHistory;
-import dev.balsa.broker.cluster.health.QueueSampler;
+import dev.balsa.broker.queue.QueueSampler;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
@@ -16,7 +16,7 @@ import dev.balsa.broker.http.metrics.HaltMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
 import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
-import dev.balsa.broker.http.metrics.QueueMetrics;
+import dev.balsa.broker.queue.QueueMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.http.metrics.StorageMetrics;
 import dev.balsa.broker.http.metrics.TransactionMetrics;

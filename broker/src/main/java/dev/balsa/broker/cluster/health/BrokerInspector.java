@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.queue.QueueSampler;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;

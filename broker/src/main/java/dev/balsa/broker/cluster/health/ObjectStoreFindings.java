@@ -1,5 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.backup.BackupFindings;
+import dev.balsa.broker.backup.ScrubFindings;
 import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.config.BrokerKeys;
@@ -43,8 +45,8 @@ final class ObjectStoreFindings {
             warn(Kind.STORE_FROZEN, DynamicOptions.FROZEN_MESSAGE);
         }
         addUploads(partitions);
-        new BackupHealth(backups).failure().ifPresent(message -> warn(Kind.BACKUP_FAILED, message));
-        new BackupHealth(backups).unprotected().ifPresent(message -> warn(Kind.BACKUP_UNPROTECTED, message));
+        new BackupFindings(backups).failure().ifPresent(message -> warn(Kind.BACKUP_FAILED, message));
+        new BackupFindings(backups).unprotected().ifPresent(message -> warn(Kind.BACKUP_UNPROTECTED, message));
         BrokerReport controller = reports.get(controllerId);
         if (controller != null && controller.store().isBackupOverdue()) {
             warn(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.backup.BackupFindings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BackupSchedule;
@@ -86,8 +87,8 @@ public record ObjectStoreMonitor(
         return options;
     }
 
-    public BackupHealth backups() {
-        return new BackupHealth(metadata.image().backups());
+    public BackupFindings backups() {
+        return new BackupFindings(metadata.image().backups());
     }
 
     /** Returns the time since the cut of the newest backup, if there is one. */

@@ -2,7 +2,7 @@ package dev.balsa.broker.http.metrics;
 
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.health.ObjectStoreMonitor;
-import dev.balsa.broker.cluster.health.ScrubFindings;
+import dev.balsa.broker.backup.ScrubFindings;
 import dev.balsa.broker.objectstore.ObjectStoreStats;
 import dev.balsa.broker.partition.common.TieringStatus;
 

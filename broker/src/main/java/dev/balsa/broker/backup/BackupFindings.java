@@ -1,4 +1,4 @@
-package dev.balsa.broker.cluster.health;
+package dev.balsa.broker.backup;
 
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Judges the backup jobs that the metadata log records. */
-public record BackupHealth(BackupState state) {
+public record BackupFindings(BackupState state) {
     /** Keeps a short interval from being missed by every failover. */
     private static final long GRACE_MS = Duration.ofMinutes(5).toMillis();
 

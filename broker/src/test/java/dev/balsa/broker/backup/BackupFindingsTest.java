@@ -1,4 +1,4 @@
-package dev.balsa.broker.cluster.health;
+package dev.balsa.broker.backup;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,12 +11,12 @@ import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
 import org.junit.jupiter.api.Test;
 
-class BackupHealthTest {
+class BackupFindingsTest {
     private static final long HOUR = 3_600_000;
 
     private BackupState state = BackupState.INITIAL;
 
-    private BackupHealth after(long startMs, BackupJobState outcome, String error) throws FailureException {
+    private BackupFindings after(long startMs, BackupJobState outcome, String error) throws FailureException {
         var job = StoredBackupJob.newBuilder();
         job.getJobBuilder()
                 .setJobId("job-" + startMs)
@@ -25,7 +25,7 @@ class BackupHealthTest {
                 .setState(outcome)
                 .setError(error);
         state = state.started(job.build()).withScheduledAt(startMs);
-        return new BackupHealth(state);
+        return new BackupFindings(state);
     }
 
     private boolean hasFailure(long startMs, BackupJobState outcome, String error) throws FailureException {
@@ -52,19 +52,19 @@ class BackupHealthTest {
         state = state.started(restore.build())
                 .started(StoredBackupJob.newBuilder().setScheduled(true).build());
 
-        assertTrue(new BackupHealth(state).failure().isPresent());
+        assertTrue(new BackupFindings(state).failure().isPresent());
         assertFalse(hasFailure(1, BackupJobState.BACKUP_JOB_STATE_COMPLETE, ""));
     }
 
     @Test
     void onlyACompleteBackupPostponesTheDeadline() throws FailureException {
-        assertFalse(new BackupHealth(state).isOverdue(HOUR, 100 * HOUR));
+        assertFalse(new BackupFindings(state).isOverdue(HOUR, 100 * HOUR));
         assertFalse(after(HOUR, BackupJobState.BACKUP_JOB_STATE_FAILED, "").isOverdue(HOUR, 3 * HOUR));
         assertTrue(after(4 * HOUR, BackupJobState.BACKUP_JOB_STATE_FAILED, "").isOverdue(HOUR, 4 * HOUR));
 
         var manifest = BackupManifest.newBuilder();
         manifest.getBackupBuilder().setCutTimeMs(5 * HOUR);
-        var health = new BackupHealth(state.withBackup(manifest.build()));
+        var health = new BackupFindings(state.withBackup(manifest.build()));
         assertFalse(health.isOverdue(HOUR, 7 * HOUR));
         assertTrue(health.isOverdue(HOUR, 8 * HOUR));
         assertFalse(health.isOverdue(0, 8 * HOUR));

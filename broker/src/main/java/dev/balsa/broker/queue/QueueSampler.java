@@ -1,4 +1,4 @@
-package dev.balsa.broker.cluster.health;
+package dev.balsa.broker.queue;
 
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;

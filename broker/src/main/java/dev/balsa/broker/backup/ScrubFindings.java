@@ -1,4 +1,4 @@
-package dev.balsa.broker.cluster.health;
+package dev.balsa.broker.backup;
 
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.PartitionId;

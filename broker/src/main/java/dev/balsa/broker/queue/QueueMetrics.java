@@ -1,6 +1,8 @@
-package dev.balsa.broker.http.metrics;
+package dev.balsa.broker.queue;
 
-import dev.balsa.broker.cluster.health.QueueSampler;
+import dev.balsa.broker.http.metrics.Metric;
+import dev.balsa.broker.http.metrics.MetricSource;
+import dev.balsa.broker.http.metrics.Samples;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueuesImage;

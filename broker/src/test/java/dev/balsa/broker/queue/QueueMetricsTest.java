@@ -1,8 +1,9 @@
-package dev.balsa.broker.http.metrics;
+package dev.balsa.broker.queue;
 
+import dev.balsa.broker.http.metrics.Metric;
+import dev.balsa.broker.http.metrics.Samples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.cluster.health.QueueSampler;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
