@@ -1,5 +1,6 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;
@@ -12,8 +13,8 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Judges the backup jobs that the metadata log records. */
-public record BackupFindings(BackupState state) {
+/** Describes the failures of the backup jobs that the metadata log records, with the remedies. */
+record BackupFindings(BackupState state) {
     /** Keeps a short interval from being missed by every failover. */
     private static final long GRACE_MS = Duration.ofMinutes(5).toMillis();
 
@@ -21,12 +22,12 @@ public record BackupFindings(BackupState state) {
     private static final long LOCK_TOLERANCE_MS = Duration.ofHours(1).toMillis();
 
     /** Describes a failed restore of the cluster or a failed backup, with the remedy. */
-    public Optional<String> failure() {
+    Optional<String> failure() {
         return failedRestore().or(this::failedBackup);
     }
 
     /** Describes how the locks of the newest backup fall short of the bucket's default retention, with the remedy. */
-    public Optional<String> unprotected() {
+    Optional<String> unprotected() {
         return state.backups().stream().findFirst().flatMap(manifest -> {
             BackupProtection protection = manifest.getProtection();
             String backup = "backup " + manifest.getBackup().getBackupId();
@@ -50,8 +51,19 @@ public record BackupFindings(BackupState state) {
         });
     }
 
+    /** Describes the schedule that the last restore of the cluster has left out. Ignore it once a schedule is set. */
+    Optional<String> omittedSchedule() {
+        return state.jobs().stream()
+                .filter(job -> job.getJob().getKind() == BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER)
+                .findFirst()
+                .filter(job -> !job.getOmittedSchedule().isEmpty()
+                        && (job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE
+                                || job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL))
+                .map(job -> BackupSchedule.omitted(job.getOmittedSchedule()));
+    }
+
     /** Returns the number of backups that cannot be restored in full. */
-    public long damagedBackups() {
+    long damagedBackups() {
         return state.backups().stream().filter(state::isDamaged).count();
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
@@ -74,7 +75,7 @@ public final class GarbageCollector {
     private boolean hasTieredTopics;
     private int failures;
     private boolean isRunning;
-    private volatile String failure = "";
+    private volatile Optional<Problem> problem = Optional.empty();
 
     public GarbageCollector(BackupDependencies broker, LogStarts logStarts) {
         this.broker = broker;
@@ -84,9 +85,9 @@ public final class GarbageCollector {
         this.tiered = new ObjectSweep(broker, broker.objects().keys().topics());
     }
 
-    /** Why the recent passes have failed, or an empty string. Thread-safe. */
-    public String failure() {
-        return failure;
+    /** Returns why the recent passes have failed. Thread-safe. */
+    Optional<Problem> problem() {
+        return problem;
     }
 
     /** False while another copy of the cluster may still outbid this one. */
@@ -111,7 +112,7 @@ public final class GarbageCollector {
             deferred = null;
             emptySinceNanos.clear();
             failures = 0;
-            failure = "";
+            problem = Optional.empty();
             return;
         }
         if (countedVersion != image.version()) {
@@ -122,7 +123,7 @@ public final class GarbageCollector {
                     .count();
         }
         if (!hasTieredTopics && !hasBackups(image)) {
-            failure = "";
+            problem = Optional.empty();
             return;
         }
         var trigger = new Trigger(
@@ -259,20 +260,20 @@ public final class GarbageCollector {
         long delayMs = broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS);
         if (thrown == null) {
             failures = 0;
-            failure = "";
+            problem = Optional.empty();
         } else {
             Failure cause = Futures.failure(thrown);
             delayMs = Backoff.exponential(MIN_RETRY_MS, delayMs, ++failures);
             // An election may outlast the first retries.
             if (failures >= FAILURES_BEFORE_REPORT * (cause.reason() == ErrorReason.NO_LEADER ? 2 : 1)) {
-                boolean isNew = failure.isEmpty();
-                failure = "unneeded objects are not being deleted: " + cause.message()
+                String message = "unneeded objects are not being deleted: " + cause.message()
                         + (cause.reason() == ErrorReason.OBJECT_CORRUPT
                                 ? "; put the object back, or delete the backup that `balsa backup list` shows as damaged"
                                 : "");
-                if (isNew) {
-                    LOG.warn("{}", failure);
+                if (problem.isEmpty()) {
+                    LOG.warn("{}", message);
                 }
+                problem = Optional.of(BackupHealth.warning(StoreMaintenanceHealth.OBJECTS_NOT_DELETED, message));
             }
         }
         dueNanos = broker.clock().nanos() + claims.limitDelayNanos(TimeUnit.MILLISECONDS.toNanos(delayMs));

@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Describes what the scrub of the object store has found, with the remedies. */
-public record ScrubFindings(BackupState state) {
+record ScrubFindings(BackupState state) {
     private static final int MAX_NAMES = 3;
 
     /** Returns one message for each partition that has lost records. */
-    public List<String> lostRecords() {
+    List<String> lostRecords() {
         Map<String, List<ObjectDamage>> byPartition = new TreeMap<>();
         for (ObjectDamage damage : state.scrub().getDamageList()) {
             if (damage.getOnlyCopy()) {
@@ -65,7 +65,7 @@ public record ScrubFindings(BackupState state) {
     }
 
     /** Describes the backups that cannot be restored in full. */
-    public Optional<String> damagedBackups() {
+    Optional<String> damagedBackups() {
         List<ObjectDamage> all = Stream.concat(
                         state.scrub().getDamageList().stream(),
                         Stream.of(state.scrub().getOverflow()))
@@ -86,7 +86,7 @@ public record ScrubFindings(BackupState state) {
     }
 
     /** Describes the damage that has cost no records and no backup so far. */
-    public Optional<String> unrepaired() {
+    Optional<String> unrepaired() {
         return state.scrub().getDamageList().stream()
                 .filter(damage -> !damage.getOnlyCopy() && damage.getLastSequence() == 0)
                 .findFirst()

@@ -1,8 +1,10 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -61,7 +63,7 @@ public final class StoreScrubber {
         private Future<?> pass = CompletableFuture.completedFuture(null);
         private long notBeforeNanos = broker.clock().nanos();
         private int failures;
-        private volatile String error = "";
+        private volatile Optional<Failure> error = Optional.empty();
         private volatile boolean isReported;
         private final AtomicLong objects = new AtomicLong();
         private final AtomicLong bytes = new AtomicLong();
@@ -80,11 +82,13 @@ public final class StoreScrubber {
                 objects.set(0);
                 bytes.set(0);
                 failures = thrown == null ? 0 : failures + 1;
-                error = thrown == null ? "" : Futures.failure(thrown).message();
+                error = Optional.ofNullable(thrown).map(Futures::failure);
                 isReported = failures >= FAILURES_BEFORE_REPORT;
                 notBeforeNanos = after(Backoff.exponential(MIN_RETRY_MS, MIN_CHECK_INTERVAL_MS, failures + 1) / 2);
                 if (failures == FAILURES_BEFORE_REPORT) {
-                    LOG.warn("The scrub of the object store keeps failing: {}", error);
+                    LOG.warn(
+                            "The scrub of the object store keeps failing: {}",
+                            error.orElseThrow().message());
                 }
             });
         }
@@ -117,13 +121,15 @@ public final class StoreScrubber {
         this.reads = new Activity();
     }
 
-    /** Why the recent passes have failed, or an empty string. Thread-safe. */
-    public String failure() {
+    /** Returns why the recent passes have failed. Thread-safe. */
+    Optional<Problem> problem() {
         return Stream.of(checks, reads)
                 .filter(activity -> activity.isReported)
-                .map(activity -> "the objects of tiered topics and backups are not being checked: " + activity.error)
+                .flatMap(activity -> activity.error.stream())
                 .findFirst()
-                .orElse("");
+                .map(error -> BackupHealth.warning(
+                        BackupHealth.SCRUB_FAILED,
+                        "the objects of tiered topics and backups are not being checked: " + error.message()));
     }
 
     /** Thread-safe. */
@@ -136,7 +142,7 @@ public final class StoreScrubber {
                 .setRepairedObjects(state.scrub().getRepaired())
                 .setCheckedObjects(running.objects.get())
                 .setCheckedBytes(running.bytes.get())
-                .setError(running.error)
+                .setError(running.error.map(Failure::message).orElse(""))
                 .addAllDamage(findings.lostRecords())
                 .addAllDamage(Stream.of(findings.damagedBackups(), findings.unrepaired())
                         .flatMap(Optional::stream)

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * with the leadership, so the counters add only what they have gained here. The queues of redrives have no series.
  */
 public final class QueueMetrics implements MetricSource {
-    public static final long POLL_INTERVAL_MS = 3_000;
-
     /** Polls after which an unanswered sample is replaced. */
     private static final int MAX_SKIPPED_POLLS = 10;
 
@@ -57,7 +55,6 @@ public final class QueueMetrics implements MetricSource {
 
     private final MetadataSource metadata;
     private final Supplier<CompletableFuture<List<QueueSampler.Sample>>> sampler;
-    private final Executor thread;
     private final int maxQueues;
 
     /** By outcome. A queue keeps its place until it is deleted, so that no counter falls. */
@@ -69,15 +66,10 @@ public final class QueueMetrics implements MetricSource {
     private int skippedPolls;
     private volatile Samples latest = new Samples();
 
-    /** @param thread the one that calls {@link #poll} */
     public QueueMetrics(
-            MetadataSource metadata,
-            Supplier<CompletableFuture<List<QueueSampler.Sample>>> sampler,
-            Executor thread,
-            int maxQueues) {
+            MetadataSource metadata, Supplier<CompletableFuture<List<QueueSampler.Sample>>> sampler, int maxQueues) {
         this.metadata = metadata;
         this.sampler = sampler;
-        this.thread = thread;
         this.maxQueues = maxQueues;
         this.previousQueues = metadata.image().queues();
     }
@@ -87,7 +79,8 @@ public final class QueueMetrics implements MetricSource {
         samples.addAll(latest);
     }
 
-    public void poll() {
+    @Override
+    public void poll(Executor thread) {
         if (pending.isDone() || ++skippedPolls > MAX_SKIPPED_POLLS) {
             pending.cancel(false);
             skippedPolls = 0;

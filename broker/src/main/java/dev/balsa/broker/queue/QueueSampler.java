@@ -4,7 +4,6 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
-import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.ArrayList;
@@ -44,21 +43,5 @@ public record QueueSampler(MetadataSource metadata, Replicas replicas) {
             }
         }
         return samples;
-    }
-
-    /** Describes one problem, so that the text does not grow with their number; empty if there is none. */
-    CompletableFuture<String> problem() {
-        return sample().thenApply(samples -> {
-            List<Sample> stalled = samples.stream()
-                    .filter(sample -> !sample.stats().problem().isEmpty())
-                    .toList();
-            if (stalled.isEmpty()) {
-                return "";
-            }
-            Sample first = stalled.getFirst();
-            return "the queue of group " + TopicName.quoted(first.queue().group()) + " on " + first.partition()
-                    + (stalled.size() > 1 ? " (one of " + stalled.size() + " affected)" : "") + ": "
-                    + first.stats().problem();
-        });
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
@@ -77,6 +78,7 @@ public final class Broker implements AutoCloseable {
                     threads,
                     node.network(),
                     stores.objects,
+                    new Monitors(),
                     fatal,
                     resources);
             replication = new Replication(context, metadata, node.prober(), membership.detector());
@@ -155,6 +157,11 @@ public final class Broker implements AutoCloseable {
     /** The state of the disks and their repairs, for inspection. */
     public DiskMonitor disk() {
         return control.disk;
+    }
+
+    /** The registered health checks. Tests may add to them. */
+    public List<HealthCheck> healthChecks() {
+        return context.monitors().healthChecks;
     }
 
     /** The application layer, for front ends. */

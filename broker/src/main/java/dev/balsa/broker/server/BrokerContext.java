@@ -28,6 +28,7 @@ record BrokerContext(
         BrokerThreads threads,
         BrokerNetwork network,
         ObjectStorage objects,
+        Monitors monitors,
         FatalErrors fatal,
         ResourceStack resources) {
     BrokerDependencies dependencies() {

@@ -1,22 +1,15 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.admin.ActivityHistory;
-import dev.balsa.broker.queue.QueueSampler;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.ActivitySampler;
-import dev.balsa.broker.http.metrics.CleanerMetrics;
 import dev.balsa.broker.http.metrics.ClientMetrics;
 import dev.balsa.broker.http.metrics.ClusterMetrics;
-import dev.balsa.broker.http.metrics.ConditionMetrics;
-import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.GroupMetrics;
-import dev.balsa.broker.http.metrics.HaltMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
-import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
-import dev.balsa.broker.queue.QueueMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.http.metrics.StorageMetrics;
 import dev.balsa.broker.http.metrics.TransactionMetrics;
@@ -93,22 +86,13 @@ final class BrokerMonitoring {
                 context.clock());
         var _ = timer.scheduleAtFixedRate(
                 sampler::sample, ActivityHistory.INTERVAL_MS, ActivityHistory.INTERVAL_MS, TimeUnit.MILLISECONDS);
-        var queues = new QueueMetrics(
-                metadata,
-                new QueueSampler(metadata, machines.replicas)::sample,
-                timer,
-                config.get(BrokerKeys.METRICS_MAX_GROUPS));
-        var _ = timer.scheduleWithFixedDelay(queues::poll, 0, QueueMetrics.POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
-        sources = List.of(
+        sources = context.monitors().metrics;
+        sources.addAll(List.of(
                 watchdog,
                 requests,
                 storage,
-                new CleanerMetrics(machines.cleaner),
-                new ObjectStoreMetrics(control.objectStore),
-                new ExpiryMetrics(machines::expiry),
                 new ClientMetrics(
                         layer.memory(), () -> (int) control.connections.usage().used()),
-                new ConditionMetrics(control.conditions::conditions),
                 new ClusterMetrics(
                         context.identity(),
                         metadata,
@@ -123,10 +107,13 @@ final class BrokerMonitoring {
                         replication.transport,
                         control.leaders,
                         control.session::isAlive),
-                new HaltMetrics(machines.halts),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
-                groups,
-                queues);
+                groups));
+        var _ = timer.scheduleWithFixedDelay(
+                () -> sources.forEach(source -> source.poll(timer)),
+                0,
+                MetricSource.POLL_INTERVAL_MS,
+                TimeUnit.MILLISECONDS);
     }
 
     private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {

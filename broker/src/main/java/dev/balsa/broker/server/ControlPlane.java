@@ -11,9 +11,10 @@ import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.ConditionMonitor;
+import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.LogStartPoller;
-import dev.balsa.broker.cluster.health.ObjectStoreMonitor;
+import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.cluster.health.ReportClient;
 import dev.balsa.broker.cluster.health.ReportService;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
@@ -27,8 +28,9 @@ import dev.balsa.broker.cluster.replica.RepairService;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.grpc.CallerVerification;
+import dev.balsa.broker.http.metrics.ConditionMetrics;
+import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.limit.HeapUse;
-import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -36,6 +38,7 @@ import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -47,7 +50,6 @@ import java.util.OptionalLong;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,7 +71,6 @@ final class ControlPlane {
     final ShareSessions shareSessions;
     final ConnectionBudget connections;
     final ConditionMonitor conditions;
-    final ObjectStoreMonitor objectStore;
     final BrokerSession session;
     final HealthChecker health;
     final LogStartPoller logStarts;
@@ -78,11 +79,6 @@ final class ControlPlane {
     final List<BindableService> peerServices;
     final CallerVerification callers;
     private final GrpcPeerTransport transport;
-
-    /** The garbage collector and the scrub are assembled later. */
-    volatile Supplier<String> collectorFailure = () -> "";
-
-    volatile Supplier<String> scrubFailure = () -> "";
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
@@ -151,22 +147,19 @@ final class ControlPlane {
                                 .maxHttpConnections(
                                         maxOpenFiles, metadata.image().brokers().size()));
         BrokerTls tls = node.security().tls();
+        Monitors monitors = context.monitors();
+        monitors.limits.add(memory::limits);
+        monitors.limits.add(() -> List.of(fetchSessions.usage(), shareSessions.usage(), connections.usage()));
+        if (context.settings().httpListener().isPresent()) {
+            monitors.limits.add(node.httpBudget()::limits);
+        }
         conditions = new ConditionMonitor(
                 new ConditionMonitor.Sources(
-                        () -> Stream.of(
-                                        machines.limits(),
-                                        memory.limits(),
-                                        context.settings().httpListener().isPresent()
-                                                ? node.httpBudget().limits()
-                                                : List.<LimitUsage>of(),
-                                        List.of(fetchSessions.usage(), shareSessions.usage(), connections.usage()))
-                                .flatMap(List::stream)
-                                .toList(),
+                        monitors.limits,
                         storage.logs().directories(),
                         () -> tls == null
                                 ? OptionalLong.empty()
                                 : OptionalLong.of(tls.remainingValidity().toMillis()),
-                        machines.halts::reports,
                         replication.host::probeLoops,
                         replication.host::wakeListeners),
                 clock);
@@ -208,14 +201,10 @@ final class ControlPlane {
                 machines.replicas,
                 reports,
                 replication.host::wakeListeners);
-        objectStore = new ObjectStoreMonitor(
-                context.objects(),
-                metadata,
-                machines.replicas,
-                context.settings().config(),
-                context.clusterClock(),
-                () -> collectorFailure.get(),
-                () -> scrubFailure.get());
+        var objectStore = new ObjectStoreHealth(context.objects(), monitors.storeUsers);
+        monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, objectStore));
+        monitors.metrics.add(new ConditionMetrics(conditions::conditions));
+        monitors.metrics.add(new ObjectStoreMetrics(context.brokerId(), objectStore));
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,
@@ -225,11 +214,11 @@ final class ControlPlane {
                 storage.logs(),
                 disk::stats,
                 session::isReady,
-                node::divergences,
-                () -> machines.cleaner.stats().failures(),
-                machines::expiry,
-                conditions::conditions,
-                objectStore::report,
+                context.clusterClock()::status,
+                conditions::limits,
+                context.settings().config(),
+                TieringHealth::status,
+                monitors.healthChecks,
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
         health = new HealthChecker(

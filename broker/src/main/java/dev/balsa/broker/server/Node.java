@@ -75,7 +75,7 @@ public final class Node implements AutoCloseable {
     private volatile @Nullable Membership membership;
     private volatile @Nullable Exception failure;
     private volatile boolean decommissioned;
-    private volatile String waitingFor = "";
+    private volatile Optional<String> waitingFor = Optional.empty();
     private volatile List<String> divergences = List.of();
 
     private Node(BrokerSettings settings, BrokerDependencies dependencies, Consumer<String> end) throws IOException {
@@ -156,7 +156,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns why there is no broker yet; empty if there is one. */
-    public String waitingFor() {
+    public Optional<String> waitingFor() {
         return waitingFor;
     }
 
@@ -306,8 +306,8 @@ public final class Node implements AutoCloseable {
         prober.tick(discovery());
         Optional.ofNullable(membership).ifPresent(current -> current.discovery().tick());
         ticks++;
-        if (!waitingFor.isEmpty() && ticks % (10 * TICKS_PER_SECOND) == 2 * TICKS_PER_SECOND) {
-            LOG.warn("{}", waitingFor);
+        if (ticks % (10 * TICKS_PER_SECOND) == 2 * TICKS_PER_SECOND) {
+            waitingFor.ifPresent(reason -> LOG.warn("{}", reason));
         }
         if (!divergences.isEmpty() && ticks % TICKS_PER_SECOND == 0) {
             try {
@@ -323,7 +323,7 @@ public final class Node implements AutoCloseable {
         if (formation != null) {
             Optional<DataDirectory.Identity> identity = formation.decide();
             if (identity.isEmpty()) {
-                waitingFor = formation.status();
+                waitingFor = Optional.of(formation.status());
                 return;
             }
             directories.format(identity.get());
@@ -352,14 +352,14 @@ public final class Node implements AutoCloseable {
                 broker.peers().onAddressesChanged();
             }
         } else if (detector.mayStart()) {
-            waitingFor = "";
+            waitingFor = Optional.empty();
             current.startBroker(
                     this, new FatalErrors(reason -> brokerFailed(current, reason), dependencies.platform()));
             LOG.info(
                     "started in {} ms",
                     TimeUnit.NANOSECONDS.toMillis(dependencies.clock().nanos() - createdNanos));
         } else {
-            waitingFor = detector.status();
+            waitingFor = Optional.of(detector.status());
         }
     }
 
@@ -397,9 +397,10 @@ public final class Node implements AutoCloseable {
 
     /** Rejoining as a new replica would take over the node id at the original's next restart. */
     private void retire(Membership current) {
-        waitingFor = "The data directory is an older copy of a node that is running, so this node does not join the"
+        String reason = "The data directory is an older copy of a node that is running, so this node does not join the"
                 + " cluster. Stop it. To read the copy, start it where it cannot reach the cluster";
-        LOG.error("{}", waitingFor);
+        waitingFor = Optional.of(reason);
+        LOG.error("{}", reason);
         membership = null;
         prober.close();
         stopListening();

@@ -73,8 +73,7 @@ final class NodeMonitoring implements NodeAccess {
         Broker broker = node.broker();
         BrokerMonitoring monitoring = broker == null ? null : broker.monitoring();
         if (broker == null || monitoring == null) {
-            String waitingFor = node.waitingFor();
-            return new NodeStatus(true, List.of(waitingFor.isEmpty() ? "the node is recovering its logs" : waitingFor));
+            return new NodeStatus(true, List.of(node.waitingFor().orElse("the node is recovering its logs")));
         }
         boolean live =
                 monitoring.watchdog.stalls(BrokerMonitoring.LIVENESS_STALL).isEmpty();

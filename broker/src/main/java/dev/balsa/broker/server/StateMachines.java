@@ -2,12 +2,15 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
-import dev.balsa.broker.cluster.health.BrokerReport;
+import dev.balsa.broker.cluster.health.CompactionHealth;
+import dev.balsa.broker.cluster.health.HaltHealth;
+import dev.balsa.broker.cluster.health.RetentionHealth;
 import dev.balsa.broker.cluster.replica.HaltRecovery;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -26,6 +29,9 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.http.metrics.CleanerMetrics;
+import dev.balsa.broker.http.metrics.ExpiryMetrics;
+import dev.balsa.broker.http.metrics.HaltMetrics;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
@@ -42,6 +48,9 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.queue.QueueHealth;
+import dev.balsa.broker.queue.QueueMetrics;
+import dev.balsa.broker.queue.QueueSampler;
 import dev.balsa.broker.queue.leader.DeadLetterSink;
 import dev.balsa.broker.queue.leader.MetadataQueuePolicies;
 import dev.balsa.broker.queue.leader.QueueDependencies;
@@ -54,7 +63,9 @@ import dev.balsa.broker.replication.reassignment.ControllerVoters;
 import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
-import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.broker.tiering.TieringHealth;
+import dev.balsa.broker.tiering.TieringMetrics;
+import dev.balsa.broker.tiering.UploadHealth;
 import dev.balsa.broker.tiering.UploadQueue;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
@@ -64,7 +75,6 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -159,6 +169,9 @@ final class StateMachines {
         metadata.listen(replication::onMetadataChange);
         lifecycle.startExisting(storage.loaded());
         controller = startController(replication.host, controllerSettings);
+        registerMonitors(context.monitors());
+        monitorQueues(context.monitors());
+        monitorTiering(context.monitors());
     }
 
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
@@ -208,26 +221,38 @@ final class StateMachines {
         return lifecycle.restores();
     }
 
-    BrokerReport.Expiry expiry() {
-        MajorityClock clock = context.clusterClock();
-        return new BrokerReport.Expiry(clock.status(), metadataBarrier.isBlocked() || clock.isExpiryPaused());
+    private void registerMonitors(Monitors monitors) {
+        HeapBudget heap = context.heap();
+        monitors.limits.addAll(List.of(
+                budgets.producers()::limits,
+                () -> List.of(budgets.aborted().limit(), heap.usage()),
+                () -> coordinators.limits(settings.groupTopicPartitions(), heap.account(HeapUse.GROUPS)),
+                () -> transactions.limits(settings.transactionTopicPartitions(), heap.account(HeapUse.TRANSACTIONS)),
+                () -> controller.limits(meter.hostedReplicas(), capacity(), heap.account(HeapUse.METADATA))));
+        var expiry = new RetentionHealth(context.clusterClock(), metadataBarrier);
+        monitors.healthChecks.add(expiry);
+        monitors.healthChecks.add(new CompactionHealth(cleaner));
+        monitors.healthChecks.add(new HaltHealth(halts));
+        monitors.metrics.addAll(
+                List.of(new ExpiryMetrics(expiry), new CleanerMetrics(cleaner), new HaltMetrics(halts)));
     }
 
-    /** Measures the limits of the replicated state. Thread-safe. */
-    List<LimitUsage> limits() {
-        List<LimitUsage> limits = new ArrayList<>(budgets.producers().limits());
-        limits.add(budgets.aborted().limit());
-        limits.add(uploads.limit());
-        limits.add(new LimitUsage(
-                Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0));
-        limits.addAll(coordinators.limits(
-                settings.groupTopicPartitions(), context.heap().account(HeapUse.GROUPS)));
-        limits.addAll(transactions.limits(
-                settings.transactionTopicPartitions(), context.heap().account(HeapUse.TRANSACTIONS)));
-        limits.addAll(controller.limits(
-                meter.hostedReplicas(), capacity(), context.heap().account(HeapUse.METADATA)));
-        limits.add(context.heap().usage());
-        return limits;
+    private void monitorQueues(Monitors monitors) {
+        var sampler = new QueueSampler(metadata, replicas);
+        monitors.healthChecks.add(new QueueHealth(sampler));
+        monitors.limits.add(() -> List.of(new LimitUsage(
+                Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0)));
+        monitors.metrics.add(
+                new QueueMetrics(metadata, sampler::sample, settings.config().get(BrokerKeys.METRICS_MAX_GROUPS)));
+    }
+
+    private void monitorTiering(Monitors monitors) {
+        var health = new TieringHealth(metadata, replicas);
+        monitors.healthChecks.add(health);
+        monitors.healthChecks.add(new UploadHealth());
+        monitors.storeUsers.add(health);
+        monitors.limits.add(() -> List.of(uploads.limit()));
+        monitors.metrics.add(new TieringMetrics(metadata, replicas));
     }
 
     void writeDeadLettersWith(DeadLetterSink sink) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
@@ -137,6 +138,10 @@ class GarbageCollectorTest {
         public int leadingTerm() {
             return 1;
         }
+
+        String failure() {
+            return collector.problem().map(Problem::message).orElse("");
+        }
     }
 
     @BeforeEach
@@ -227,13 +232,13 @@ class GarbageCollectorTest {
         cluster.logStarts = List.of(30, 30, 30);
         cluster.runAfter(0);
         assertSegments(0, 10, 20);
-        assertTrue(cluster.collector.failure().contains(part), cluster.collector::failure);
+        assertTrue(cluster.failure().contains(part), cluster::failure);
 
         delete("a");
         cluster.runAfter(0);
         assertSegments();
         assertEquals(List.of(), stored(keys.backupData()));
-        assertEquals("", cluster.collector.failure());
+        assertEquals("", cluster.failure());
     }
 
     @Test
@@ -348,15 +353,15 @@ class GarbageCollectorTest {
         cluster.runAfter(INTERVAL_MS);
         copy.runAfter(3 * INTERVAL_MS);
         assertSegments(0, 10, 20);
-        assertTrue(copy.collector.failure().contains("object.store.takeover=2`"), copy.collector::failure);
-        assertEquals("", cluster.collector.failure());
+        assertTrue(copy.failure().contains("object.store.takeover=2`"), copy::failure);
+        assertEquals("", cluster.failure());
 
         copy.commit(new MetadataRecord.ConfigsChanged(
                 ConfigScope.CLUSTER, new TreeMap<>(Map.of("object.store.takeover", "2"))));
         copy.runAfter(0);
         assertSegments();
         cluster.runAfter(INTERVAL_MS);
-        assertTrue(cluster.collector.failure().contains("object.store.takeover=3`"), cluster.collector::failure);
+        assertTrue(cluster.failure().contains("object.store.takeover=3`"), cluster::failure);
     }
 
     @Test
@@ -378,8 +383,8 @@ class GarbageCollectorTest {
         runTogether(30, copy, cluster);
 
         assertSegments(0, 10, 20);
-        assertTrue(copy.collector.failure().contains("object.store.takeover"), copy.collector::failure);
-        assertEquals("", cluster.collector.failure());
+        assertTrue(copy.failure().contains("object.store.takeover"), copy::failure);
+        assertEquals("", cluster.failure());
         cluster.logStarts = List.of(10, 10, 10);
         cluster.runAfter(INTERVAL_MS);
         assertSegments(10, 20);

@@ -1,9 +1,9 @@
 package dev.balsa.broker.queue;
 
-import dev.balsa.broker.http.metrics.Metric;
-import dev.balsa.broker.http.metrics.Samples;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.http.metrics.Metric;
+import dev.balsa.broker.http.metrics.Samples;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -27,8 +27,8 @@ class QueueMetricsTest {
             .apply(new MetadataRecord.TopicCreated("t", TOPIC, 1, new TreeMap<>()))
             .image();
     private List<QueueSampler.Sample> led = List.of();
-    private final QueueMetrics metrics = new QueueMetrics(
-            () -> image, () -> CompletableFuture.completedFuture(led), Runnable::run, /* maxQueues= */ 1);
+    private final QueueMetrics metrics =
+            new QueueMetrics(() -> image, () -> CompletableFuture.completedFuture(led), /* maxQueues= */ 1);
 
     @Test
     void countersIgnoreWhatOtherLeadersDid() {
@@ -97,7 +97,7 @@ class QueueMetricsTest {
 
     private void poll(QueueSampler.Sample... samples) {
         led = List.of(samples);
-        metrics.poll();
+        metrics.poll(Runnable::run);
     }
 
     private Map<String, Double> byGroup(Metric metric) {

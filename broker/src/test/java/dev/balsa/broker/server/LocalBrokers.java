@@ -218,7 +218,8 @@ public final class LocalBrokers implements AutoCloseable {
                 .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(10))
                 .failFast(() -> assertNull(node.failure()))
-                .untilAsserted(() -> assertNotNull(node.broker(), node::waitingFor));
+                .untilAsserted(() ->
+                        assertNotNull(node.broker(), () -> node.waitingFor().toString()));
     }
 
     public Node node(int id) {

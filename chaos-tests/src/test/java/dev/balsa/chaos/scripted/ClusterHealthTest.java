@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.cluster.health.HealthCheck;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
@@ -23,6 +26,9 @@ import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -206,6 +212,65 @@ class ClusterHealthTest {
     }
 
     /** Also asserts that no failed broker holds the check up for long. */
+    @Test
+    void registeredCheckReachesTheVerdictOfAnotherBroker() {
+        start();
+        register(2, new HealthCheck() {
+            @Override
+            public List<Problem> checkBroker(int brokerId) {
+                return List.of(
+                        Problem.error("FAN_BROKEN", brokerId, "replace it"),
+                        Problem.warning("FAN_LOUD", brokerId, "clean it"));
+            }
+
+            @Override
+            public List<Problem> checkCluster(Cluster state) {
+                return List.of(Problem.error(
+                        "ROOM_HOT", Problem.CLUSTER, state.reports().size() + " brokers"));
+            }
+        });
+
+        GetClusterResponse health = assertProblem("FAN_BROKEN", 2);
+        assertEquals(List.of("FAN_BROKEN 2 replace it"), describe(health.getProblemsList()));
+        assertEquals(List.of("FAN_LOUD 2 clean it"), describe(health.getWarningsList()));
+        assertEquals(
+                List.of("FAN_BROKEN 2 replace it", "ROOM_HOT -1 3 brokers"),
+                describe(cluster.via(2).health().getProblemsList()));
+    }
+
+    @Test
+    void checkThatHangsOrThrowsIsNotHealthy() {
+        start();
+        register(2, new HealthCheck() {
+            @Override
+            public Optional<Probe> startProbe(int brokerId) {
+                return Optional.of(
+                        new Probe(new CompletableFuture<>(), Problem.error("FAN_SILENT", brokerId, "no response")));
+            }
+        });
+        assertProblem("FAN_SILENT", 2);
+
+        register(3, new HealthCheck() {
+            @Override
+            public List<Problem> checkBroker(int brokerId) {
+                throw new IllegalStateException("a bug in the check");
+            }
+        });
+        assertProblem("BROKER_UNREACHABLE", 3);
+    }
+
+    private void register(int broker, HealthCheck check) {
+        Objects.requireNonNull(cluster.broker(broker).node().broker())
+                .healthChecks()
+                .add(check);
+    }
+
+    private static List<String> describe(List<ClusterProblem> problems) {
+        return problems.stream()
+                .map(problem -> problem.getKind() + " " + problem.getBrokerId() + " " + problem.getMessage())
+                .toList();
+    }
+
     private GetClusterResponse assertProblem(String kind, int broker) {
         Duration start = cluster.elapsed();
         GetClusterResponse health = cluster.via(1).health();

@@ -44,8 +44,9 @@ record RecoverySteps(ScriptedCluster cluster) {
     void assertKeepsWaiting(ScriptedBroker waiting, String reason) {
         waiting.launch();
         cluster.advance(Duration.ofMillis(1));
-        Runnable namesReason =
-                () -> assertTrue(waiting.node().waitingFor().contains(reason), waiting.node()::waitingFor);
+        Runnable namesReason = () -> assertTrue(
+                waiting.node().waitingFor().orElse("").contains(reason),
+                () -> waiting.node().waitingFor().toString());
         cluster.eventually(namesReason);
         assertThroughout(Duration.ofSeconds(10), () -> {
             namesReason.run();

@@ -52,6 +52,33 @@ class TieringTest {
     }
 
     @Test
+    void anUnavailableStoreIsAProblemOnlyIfItHasTheOnlyCopy() {
+        TieredTopic topic = start(1, Map.of());
+        topic.fillTo(3);
+        topic.awaitUploaded(2);
+        store.failAll();
+        topic.fillTo(4);
+        cluster.eventually(() -> assertTrue(cluster.via(1)
+                .health()
+                .getWarningsList()
+                .toString()
+                .contains("broker 1 cannot use the object store, so uploads and backups fail")));
+        assertTrue(cluster.via(1).health().getHealthy());
+
+        store.heal();
+        topic.alter(NOTHING_LOCAL);
+        topic.awaitLocalStart(3);
+        store.failAll();
+        cluster.eventually(
+                () -> assertTrue(cluster.via(1).fetch(topic.name(), 0, 0).hasError()));
+        cluster.eventually(() -> assertTrue(cluster.via(1)
+                .health()
+                .getProblemsList()
+                .toString()
+                .contains("broker 1 cannot use the object store, so reads of tiered records fail")));
+    }
+
+    @Test
     void localCopiesOutlastAnOutageAndReplaceCorruptObjects() {
         TieredTopic topic = start(1, Map.of());
         topic.fillTo(4);
@@ -156,6 +183,11 @@ class TieringTest {
         topic.restartWithoutStateAndSnapshots(1);
         cluster.eventually(() ->
                 assertTrue(cluster.via(1).health().getProblemsList().toString().contains("has lost its state")));
+        assertTrue(cluster.via(1)
+                .health()
+                .getProblemsList()
+                .toString()
+                .contains("broker 1 cannot read all tiered records"));
         topic.fillTo(5);
         topic.awaitLocalStart(4);
         assertEquals(0, topic.logStart());

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.proto.v1.BrokerLimit;
@@ -82,9 +83,9 @@ final class HealthMessages {
                 .build();
     }
 
-    private static ClusterProblem problem(ClusterHealth.Problem problem) {
+    private static ClusterProblem problem(Problem problem) {
         return ClusterProblem.newBuilder()
-                .setKind(problem.kind().name())
+                .setKind(problem.kind())
                 .setBrokerId(problem.brokerId())
                 .setMessage(problem.message())
                 .build();

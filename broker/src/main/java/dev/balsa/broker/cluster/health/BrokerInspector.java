@@ -1,11 +1,13 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.queue.QueueSampler;
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.limit.LimitSource;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
@@ -17,6 +19,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,9 +31,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** Produces this broker's {@link BrokerReport} by probing its disks, peers and followers. Thread-safe; never blocks. */
 public final class BrokerInspector {
@@ -47,8 +50,7 @@ public final class BrokerInspector {
      *
      * @param inactiveCoordinator whether a group is a coordinator that executes no requests; called on its event loop
      * @param ready supplies {@link BrokerReport#ready}
-     * @param divergences supplies {@link BrokerReport#divergences}
-     * @param compactionFailures supplies {@link BrokerReport#compactionFailures}
+     * @param tiering supplies {@link BrokerReport.Replica#tiering}; called on the replica's event loop
      * @param tickMs the length of a Raft tick in milliseconds
      */
     public record Sources(
@@ -60,11 +62,11 @@ public final class BrokerInspector {
             LogDirectories logs,
             Supplier<DiskStats> stats,
             BooleanSupplier ready,
-            Supplier<List<String>> divergences,
-            Supplier<List<String>> compactionFailures,
-            Supplier<BrokerReport.Expiry> expiry,
-            Supplier<BrokerConditions> conditions,
-            Supplier<BrokerReport.Store> store,
+            Supplier<MajorityClock.Status> clock,
+            LimitSource limits,
+            BrokerConfig config,
+            Function<PartitionReplica, TieringStatus> tiering,
+            List<HealthCheck> checks,
             long tickMs) {}
 
     private final Sources sources;
@@ -82,6 +84,10 @@ public final class BrokerInspector {
 
     int brokerId() {
         return sources.self().brokerId();
+    }
+
+    List<HealthCheck> checks() {
+        return sources.checks();
     }
 
     /**
@@ -109,15 +115,17 @@ public final class BrokerInspector {
         /** For each group, the last sample in which this broker led it with a responding majority. */
         private final Map<RaftGroupId, List<BrokerReport.Progress>> served = new ConcurrentHashMap<>();
 
-        private final CompletableFuture<String> queueProblem;
+        private final List<HealthCheck> checks;
+        private final List<HealthCheck.Probe> checkProbes;
         private List<RaftGroup> groups = List.of();
         private long statsVersion = -1;
 
         Inspection(String topic) {
             this.topic = topic;
-            queueProblem = topic.isEmpty()
-                    ? new QueueSampler(sources.metadata(), sources.replicas()).problem()
-                    : CompletableFuture.completedFuture("");
+            checks = topic.isEmpty() ? sources.checks() : List.of();
+            checkProbes = checks.stream()
+                    .flatMap(check -> check.startProbe(brokerId()).stream())
+                    .toList();
             peers.ids().forEach(id -> pings.put(id, peers.ping(id, TIMEOUT)));
         }
 
@@ -182,7 +190,7 @@ public final class BrokerInspector {
 
         private boolean isConclusive() {
             return syncs.stream().allMatch(Future::isDone)
-                    && queueProblem.isDone()
+                    && checkProbes.stream().allMatch(probe -> probe.result().isDone())
                     && pings.values().stream().allMatch(Future::isDone)
                     && replicas.values().stream()
                             .filter(BrokerReport.Replica::leader)
@@ -199,24 +207,20 @@ public final class BrokerInspector {
         private BrokerReport report() {
             DiskStats stats = sources.stats().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
-            Stream<String> lostQueues = sources.replicas().all().stream()
-                    .map(PartitionReplica::lostQueueState)
-                    .filter(loss -> !loss.isEmpty())
-                    .limit(1);
+            List<Problem> problems = new ArrayList<>();
+            checks.forEach(check -> problems.addAll(check.checkBroker(brokerId())));
+            checkProbes.forEach(probe -> problems.addAll(probe.result().getNow(List.of(probe.onTimeout()))));
             return new BrokerReport(
                     sources.self(),
                     sources.ready().getAsBoolean(),
                     metadataVersion,
                     new BrokerReport.Disk(stats.health(), stalled, stats.corruptRanges(), stats.repairedRanges()),
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
-                    Stream.concat(sources.divergences().get().stream(), lostQueues)
-                            .toList(),
-                    sources.compactionFailures().get(),
-                    sources.expiry().get(),
-                    sources.conditions().get(),
-                    sources.store().get(),
-                    queueProblem.getNow("the queues of broker " + brokerId()
-                            + " did not report in time; check its disk and its load"),
+                    sources.clock().get(),
+                    sources.limits().limits(),
+                    ObjectStoreHealth.options(
+                            sources.config(), sources.metadata().image()),
+                    problems,
                     replicas);
         }
     }
@@ -235,7 +239,7 @@ public final class BrokerInspector {
                 group.haltReason(),
                 progress,
                 group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN,
-                partition == null ? TieringStatus.NONE : partition.tiering(),
+                partition == null ? TieringStatus.NONE : sources.tiering().apply(partition),
                 partition != null && partition.view().startsLate());
     }
 }

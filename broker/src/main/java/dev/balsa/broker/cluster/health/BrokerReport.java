@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.RaftGroupId;
@@ -15,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param ready the broker is registered and has applied the metadata log up to its registration
  * @param metadataVersion the metadata log index that it had applied when the check started
  * @param unreachablePeers ids of the brokers that it cannot reach
- * @param divergences one message for each unresolved conflict between its data and the cluster's
- * @param compactionFailures the partition and cause for each replica that cannot be compacted
- * @param queueProblem why a queue that it leads cannot deliver or dead-letter records; otherwise empty
+ * @param clock its system clock, compared with the cluster's time
+ * @param storeOptions its options of the object store and of backups, which must agree on all brokers; only those from
+ *     its configuration file that the metadata log does not override
+ * @param problems the results of its {@link HealthCheck}s; empty if the report is restricted to a topic
  */
 public record BrokerReport(
         ReplicaId self,
@@ -25,12 +27,10 @@ public record BrokerReport(
         long metadataVersion,
         Disk disk,
         List<Integer> unreachablePeers,
-        List<String> divergences,
-        List<String> compactionFailures,
-        Expiry expiry,
-        BrokerConditions conditions,
-        Store store,
-        String queueProblem,
+        MajorityClock.Status clock,
+        List<LimitUsage> limits,
+        Map<String, String> storeOptions,
+        List<Problem> problems,
         Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;
@@ -48,49 +48,15 @@ public record BrokerReport(
     }
 
     /**
-     * The evidence that the broker needs to remove data.
-     *
-     * @param isRetentionPaused the controller does not confirm that the broker's topic options are current, or no
-     *     majority has told it the time
-     */
-    public record Expiry(MajorityClock.Status clock, boolean isRetentionPaused) {
-        public static final Expiry NORMAL = new Expiry(new MajorityClock.Status(0, 0, 0), false);
-    }
-
-    /**
-     * The broker's view of the object store.
-     *
-     * @param failure why it cannot use the store; empty if it can, or if the cluster does not need the store
-     * @param readsWork whether the failure concerns only uploads and listings
-     * @param corruptReplicas the replicas whose reads have met a missing or corrupt object
-     * @param corruptObject the message of the first of them; empty if there is none
-     * @param collectorFailure why the active controller cannot delete unneeded objects; otherwise empty
-     * @param scrubFailure likewise, why it cannot check the objects
-     * @param options those of the store and of backups that it has from its configuration file
-     */
-    public record Store(
-            String failure,
-            boolean readsWork,
-            int corruptReplicas,
-            String corruptObject,
-            boolean isBackupOverdue,
-            String collectorFailure,
-            String scrubFailure,
-            Map<String, String> options) {
-        public static final Store NORMAL = new Store("", false, 0, "", false, "", "", Map.of());
-    }
-
-    /**
      * A replica hosted by the broker. The offsets are {@link #UNKNOWN} for internal topics.
      *
      * @param voter it is a voter in its own configuration
-     * @param voters the number of voters in that configuration: 0 until a new replica has heard from its group, and
-     *     {@link #UNKNOWN} on releases that do not report it
+     * @param voters the number of voters in that configuration: 0 until a new replica has heard from its group
      * @param waiting it leads a coordinator partition, but does not serve requests yet
      * @param haltReason null unless the replica has halted
      * @param progress on a leader, all replicas including itself; on a follower that served as the leader earlier in
-     *     the same inspection, its last such view; otherwise empty, as on releases that do not report progress
-     * @param sizeBytes of its segments and compacted files; {@link #UNKNOWN} on releases that do not report it
+     *     the same inspection, its last such view; otherwise empty
+     * @param sizeBytes of its segments and compacted files, or {@link #UNKNOWN}
      * @param startsLate it lacks old records without knowing of their deletion
      */
     public record Replica(

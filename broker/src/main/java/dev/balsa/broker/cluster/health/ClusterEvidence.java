@@ -2,12 +2,10 @@ package dev.balsa.broker.cluster.health;
 
 import static dev.balsa.broker.cluster.health.BrokerReport.UNKNOWN;
 
-import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -95,7 +93,7 @@ record ClusterEvidence(
         return groups;
     }
 
-    ClusterHealth verdict() {
+    ClusterHealth verdict(List<HealthCheck> checks) {
         PartitionEvidence metadataLog = metadataLog();
         PartitionHealth controller = metadataLog.health(METADATA);
         List<PartitionHealth> partitions = image.topics().keySet().stream()
@@ -111,7 +109,7 @@ record ClusterEvidence(
             BrokerReport report = reports.get(id);
             if (report == null && id == selfId) {
                 problems.add(
-                        Kind.BROKER_NOT_READY,
+                        "BROKER_NOT_READY",
                         id,
                         "broker " + id + " runs, but did not complete its own part of this check ("
                                 + failures.getOrDefault(id, "no report")
@@ -120,7 +118,7 @@ record ClusterEvidence(
             }
             if (report == null && connected.contains(id)) {
                 problems.add(
-                        Kind.BROKER_UNREACHABLE,
+                        "BROKER_UNREACHABLE",
                         id,
                         "broker " + id + " is connected to broker " + selfId + ", but sent no report ("
                                 + failures.getOrDefault(id, "it joined during this check")
@@ -129,7 +127,7 @@ record ClusterEvidence(
             }
             if (report == null) {
                 problems.add(
-                        Kind.BROKER_UNREACHABLE,
+                        "BROKER_UNREACHABLE",
                         id,
                         "broker " + id + " is dead or unreachable from broker " + selfId + " ("
                                 + failures.getOrDefault(id, "it joined during this check")
@@ -141,13 +139,14 @@ record ClusterEvidence(
                     || metadataLog.isBehind(report.self())
                     || (id == selfId && isImageStale())) {
                 problems.add(
-                        Kind.BROKER_NOT_READY,
+                        "BROKER_NOT_READY",
                         id,
                         "broker " + id
                                 + " has not registered or is behind the metadata log; see its log if this persists");
             }
             problems.addBroker(report, reports.keySet());
         }
+        reports.values().forEach(report -> problems.addAll(report.problems()));
         List<PartitionHealth> inService = partitions.stream()
                 .filter(partition -> !image.backups().isRestoring(partition.id().topic()))
                 .toList();
@@ -155,7 +154,9 @@ record ClusterEvidence(
         addLostRecords(problems);
         problems.addReplicas(
                 Stream.concat(Stream.of(controller), inService.stream()).toList());
-        var store = new ObjectStoreFindings(image, reports, controller.leaderId(), inService);
+        problems.addClockJump(reports.values());
+        var cluster = new HealthCheck.Cluster(image, reports, controller.leaderId(), inService);
+        checks.forEach(check -> problems.addAll(check.checkCluster(cluster)));
         return new ClusterHealth(
                 image,
                 controller,
@@ -163,14 +164,8 @@ record ClusterEvidence(
                         .map(broker -> broker(broker, controller, partitions))
                         .toList(),
                 partitions,
-                Stream.concat(problems.toList().stream(), store.problems().stream())
-                        .toList(),
-                Stream.of(
-                                ProblemList.warnings(reports.values()).stream(),
-                                differingDefaults(),
-                                store.warnings().stream())
-                        .flatMap(part -> part)
-                        .toList());
+                problems.toList(Problem.Severity.ERROR),
+                problems.toList(Problem.Severity.WARNING));
     }
 
     /** Reports the partitions whose oldest records some or all replicas have lost. */
@@ -195,16 +190,6 @@ record ClusterEvidence(
         }
     }
 
-    private Stream<ClusterHealth.Problem> differingDefaults() {
-        return TopicDefaults.of(image).conflicts().stream()
-                .map(
-                        conflict -> new ClusterHealth.Problem(
-                                Kind.DEFAULTS_DIFFER,
-                                UNKNOWN,
-                                conflict
-                                        + ", so topics keep whatever any of these values keeps; use one value in all configuration files, or set it with `balsa config alter`"));
-    }
-
     private ClusterHealth.Broker broker(
             BrokerRegistration broker, PartitionHealth controller, List<PartitionHealth> partitions) {
         BrokerReport report = reports.get(broker.id());
@@ -227,7 +212,7 @@ record ClusterEvidence(
                 (int) leaders,
                 replicas.size(),
                 report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk(),
-                report == null ? List.of() : report.conditions().limits(),
+                report == null ? List.of() : report.limits(),
                 report == null ? UNKNOWN : report.sizeBytes());
     }
 

@@ -46,56 +46,6 @@ public record ClusterHealth(
             long sizeBytes) {}
 
     /**
-     * One cause of an unhealthy cluster, or one warning.
-     *
-     * @param brokerId the affected broker, or {@link BrokerReport#UNKNOWN}
-     * @param message cause and remedy, for operators
-     */
-    public record Problem(Kind kind, int brokerId, String message) {}
-
-    /** The category of a problem. The names are part of the public API. */
-    public enum Kind {
-        NO_CONTROLLER,
-        BROKER_UNREACHABLE,
-        BROKER_NOT_READY,
-        PEER_UNREACHABLE,
-        DISK_FULL,
-        DISK_FAILED,
-        DISK_STALLED,
-        DISK_CORRUPT,
-        DIVERGED,
-        COMPACTION_FAILED,
-        CLOCK_SKEW,
-        CLOCK_JUMP,
-        RETENTION_PAUSED,
-        DEFAULTS_DIFFER,
-        LEADERLESS,
-        COORDINATOR_UNAVAILABLE,
-        UNDER_REPLICATED,
-        LIMIT_NEAR,
-        LIMIT_REACHED,
-        DISK_FILLING,
-        CERTIFICATE_EXPIRING,
-        CERTIFICATE_EXPIRED,
-        BROKER_SLOW,
-        REPLICA_HALTED,
-        OBJECT_STORE_UNAVAILABLE,
-        OBJECT_CORRUPT,
-        UPLOAD_LAG,
-        BACKUP_FAILED,
-        BACKUP_OVERDUE,
-        OBJECTS_NOT_DELETED,
-        QUEUE_STALLED,
-        RESTORE_RUNNING,
-        BACKUP_DAMAGED,
-        OBJECTS_REPAIRED,
-        SCRUB_FAILED,
-        STORE_OPTIONS_DIFFER,
-        STORE_FROZEN,
-        BACKUP_UNPROTECTED
-    }
-
-    /**
      * If true, every partition and coordinator serves requests, and every partition with three or more replicas
      * survives the loss of any one broker.
      */

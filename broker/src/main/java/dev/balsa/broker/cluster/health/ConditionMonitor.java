@@ -1,6 +1,8 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.cluster.health.BrokerConditions.Slowness;
 import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitSource;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogDirectory;
@@ -11,6 +13,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,9 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Monitors this broker's limits, disk space, certificates and speed, and logs a limit before it rejects anything. Call
- * {@link #tick} from one thread; {@link #conditions} is thread-safe.
+ * {@link #tick} from one thread; the methods that report are thread-safe.
  */
-public final class ConditionMonitor {
+public final class ConditionMonitor implements HealthCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionMonitor.class);
     private static final long PROBE_INTERVAL_MS = 100;
     private static final long POLL_INTERVAL_MS = 1_000;
@@ -32,16 +35,14 @@ public final class ConditionMonitor {
     private static final long LOG_INTERVAL_MS = 60_000;
 
     /**
-     * @param limits measures all limits but the disk; thread-safe and fast
-     * @param halts supplies {@link BrokerConditions#halts}
+     * @param limits measure all limits but the disk
      * @param probeLoops completes once every event loop has run a task
      * @param wakeReplicas makes quiescent replicas read the state of their disks
      */
     public record Sources(
-            Supplier<List<LimitUsage>> limits,
+            List<LimitSource> limits,
             List<LogDirectory> directories,
             Supplier<OptionalLong> certificateRemainingMs,
-            Supplier<List<String>> halts,
             Supplier<CompletableFuture<Void>> probeLoops,
             Runnable wakeReplicas) {}
 
@@ -59,7 +60,7 @@ public final class ConditionMonitor {
     private List<CorruptRange> corruption = List.of();
     private boolean isProbeLate;
     private volatile OptionalLong diskFullInMs = OptionalLong.empty();
-    private volatile String slowness = "";
+    private volatile Optional<Slowness> slowness = Optional.empty();
 
     public ConditionMonitor(Sources sources, MonotonicClock clock) {
         this.sources = sources;
@@ -71,14 +72,15 @@ public final class ConditionMonitor {
 
     public BrokerConditions conditions() {
         return new BrokerConditions(
-                limits(),
-                diskFullInMs,
-                sources.certificateRemainingMs().get(),
-                slowness,
-                sources.halts().get());
+                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness);
     }
 
-    private List<LimitUsage> limits() {
+    @Override
+    public List<Problem> checkBroker(int brokerId) {
+        return conditions().problems(brokerId);
+    }
+
+    public List<LimitUsage> limits() {
         LimitUsage fullest = sources.directories().stream()
                 .map(LogDirectory::space)
                 .map(space -> new LimitUsage(
@@ -88,7 +90,7 @@ public final class ConditionMonitor {
                         0))
                 .max(Comparator.comparingDouble(usage -> (double) usage.used() / Math.max(1, usage.max())))
                 .orElseThrow();
-        return Stream.concat(Stream.of(fullest), sources.limits().get().stream())
+        return Stream.concat(Stream.of(fullest), sources.limits().stream().flatMap(source -> source.limits().stream()))
                 .sorted(Comparator.comparing(LimitUsage::limit))
                 .toList();
     }
@@ -153,14 +155,16 @@ public final class ConditionMonitor {
         slow.forEach(directory -> {
             var _ = directory.probeSync();
         });
-        String cause = detector.update(nowMs, !slow.isEmpty());
+        Optional<Slowness> cause = detector.update(nowMs, !slow.isEmpty());
         if (cause.isEmpty() != slowness.isEmpty()) {
-            sources.directories().forEach(directory -> directory.setBrokerSlow(!cause.isEmpty()));
+            sources.directories().forEach(directory -> directory.setBrokerSlow(cause.isPresent()));
             sources.wakeReplicas().run();
             if (cause.isEmpty()) {
                 LOG.info("This broker is no longer slow, and may lead again");
             } else {
-                LOG.warn("This broker is slow and transfers its leaderships: {}", cause);
+                LOG.warn(
+                        "This broker is slow and transfers its leaderships: {}",
+                        cause.get().describe());
             }
         }
         slowness = cause;

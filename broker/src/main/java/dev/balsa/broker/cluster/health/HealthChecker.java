@@ -79,7 +79,7 @@ public final class HealthChecker {
 
     /** Checks all brokers, all partitions and the controller quorum. */
     public CompletableFuture<ClusterHealth> checkCluster() {
-        return collect("").thenApply(ClusterEvidence::verdict);
+        return collect("").thenApply(evidence -> evidence.verdict(inspector.checks()));
     }
 
     /** Checks the partitions of one topic; fails with {@link ErrorReason#UNKNOWN_TOPIC} if it does not exist. */

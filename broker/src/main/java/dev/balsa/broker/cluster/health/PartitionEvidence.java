@@ -62,9 +62,6 @@ final class PartitionEvidence {
         if (newest.leader() || usesFormerLeader) {
             newest.progress().forEach(one -> progress.put(one.replica(), one));
         }
-        if (newest.leader() && progress.isEmpty()) {
-            assigned.forEach(replica -> progress.put(replica, selfReported(replica)));
-        }
         leaderId = Progress.isMajorityResponding(progress.values()) ? newestId : UNKNOWN;
     }
 
@@ -90,28 +87,10 @@ final class PartitionEvidence {
         return report == null ? NONE : report.replicas().getOrDefault(group, NONE);
     }
 
-    /**
-     * During a rolling upgrade the leader may not report progress; each replica's own commit index substitutes for it.
-     */
-    private Progress selfReported(ReplicaId replica) {
-        BrokerReport.Replica own = hosted(replica.brokerId());
-        boolean follows = own.term() == newest.term();
-        return new Progress(
-                replica,
-                true,
-                follows,
-                follows && own.commitIndex() >= newest.commitIndex(),
-                own.commitIndex(),
-                UNKNOWN);
-    }
-
-    /** Returns whether a leader that reports progress could not confirm that {@code observer} follows its log. */
+    /** Returns whether the leader could not confirm that {@code observer} follows its log. */
     boolean isBehind(ReplicaId observer) {
         Progress seen = progress.get(observer);
-        return !newest.progress().isEmpty()
-                && !progress.isEmpty()
-                && !assigned.contains(observer)
-                && (seen == null || !seen.caughtUp());
+        return !progress.isEmpty() && !assigned.contains(observer) && (seen == null || !seen.caughtUp());
     }
 
     /**

@@ -1,13 +1,11 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
-import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
+import static dev.balsa.broker.cluster.health.Problem.names;
+
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
-import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.StoreHealth;
@@ -18,20 +16,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
-/** Turns findings into messages for operators. Partitions are grouped, so the list does not grow with their number. */
+/**
+ * Collects the problems of one verdict, and derives those that need the evidence of several brokers. Partitions are
+ * grouped, so the list does not grow with their number.
+ */
 final class ProblemList {
-    private static final int MAX_NAMED_PARTITIONS = 8;
+    private static final String DISK_FULL = "DISK_FULL";
     private static final long RESERVE_MIB = LogStoreSettings.DEFAULT.reserveBytes() >> 20;
 
     private record Finding(PartitionId partition, PartitionHealth.Replica replica) {}
 
     private final List<Problem> problems = new ArrayList<>();
 
-    void add(Kind kind, int brokerId, String message) {
-        problems.add(new Problem(kind, brokerId, message));
+    void add(String kind, int brokerId, String message) {
+        problems.add(Problem.error(kind, brokerId, message));
+    }
+
+    void addAll(List<Problem> found) {
+        problems.addAll(found);
     }
 
     /** @param responding the brokers that sent a report; the others are listed as unreachable already */
@@ -41,33 +44,22 @@ final class ProblemList {
                 report.unreachablePeers().stream().filter(responding::contains).toList();
         if (!peers.isEmpty()) {
             add(
-                    Kind.PEER_UNREACHABLE,
+                    "PEER_UNREACHABLE",
                     id,
                     "broker " + id + " cannot reach the running brokers " + peers
                             + "; check the network and the addresses in its log");
         }
-        report.divergences().forEach(message -> add(Kind.DIVERGED, id, "broker " + id + " has diverged: " + message));
-
-        List<String> failures = report.compactionFailures();
-        if (!failures.isEmpty()) {
+        if (report.clock().isSkewed()) {
             add(
-                    Kind.COMPACTION_FAILED,
+                    "CLOCK_SKEW",
                     id,
-                    "broker " + id + " cannot compact " + failures.size()
-                            + " replicas and keeps retrying; see its log. The first is " + failures.getFirst());
+                    "the clock of broker " + id + " " + report.clock().describeSkew());
         }
-        if (report.expiry().clock().isSkewed()) {
-            add(
-                    Kind.CLOCK_SKEW,
-                    id,
-                    "the clock of broker " + id + " " + report.expiry().clock().describeSkew());
-        }
-        problems.addAll(report.conditions().problems(id));
         BrokerReport.Disk disk = report.disk();
         String subject = "the disk of broker " + id;
         if (disk.state().equals(StoreHealth.READ_ONLY.name())) {
             add(
-                    Kind.DISK_FULL,
+                    DISK_FULL,
                     id,
                     subject + " is full and rejects records; " + Limit.DISK.remedy() + ", until " + RESERVE_MIB * 3 / 2
                             + " MiB are free, plus three times the largest batch above 8 MiB of the last 10 minutes."
@@ -75,19 +67,19 @@ final class ProblemList {
         }
         if (disk.state().equals(StoreHealth.FAILED.name())) {
             add(
-                    Kind.DISK_FAILED,
+                    "DISK_FAILED",
                     id,
                     subject + " has failed; replace it and start the broker with an empty data directory");
         } else if (disk.stalled()) {
             add(
-                    Kind.DISK_STALLED,
+                    "DISK_STALLED",
                     id,
                     subject + " is stalled: an fsync took more than " + BrokerInspector.TIMEOUT.toSeconds()
                             + " s; check the device and its load");
         }
         if (disk.corruptRanges() > 0) {
             add(
-                    Kind.DISK_CORRUPT,
+                    "DISK_CORRUPT",
                     id,
                     subject + " has " + disk.corruptRanges()
                             + " corrupt ranges; keep the other replicas running until they are repaired. If that does not happen and its log says that they have deleted the entries, start it with an empty data directory");
@@ -96,7 +88,7 @@ final class ProblemList {
 
     void addLostRecords(int brokerId, List<PartitionId> partitions) {
         add(
-                Kind.DISK_CORRUPT,
+                "DISK_CORRUPT",
                 brokerId,
                 "broker " + brokerId + " has lost the files with the oldest records of " + names(partitions)
                         + ", which other replicas still have; move these replicas to other brokers or, if all its"
@@ -105,8 +97,8 @@ final class ProblemList {
 
     void addLostEverywhere(List<PartitionId> partitions) {
         add(
-                Kind.DISK_CORRUPT,
-                BrokerReport.UNKNOWN,
+                "DISK_CORRUPT",
+                Problem.CLUSTER,
                 "no replica in sync has the files with the oldest records of " + names(partitions)
                         + "; start their other brokers or, if no replica has those records, give them up with"
                         + " `balsa topic delete-records` before the log start offset");
@@ -115,8 +107,8 @@ final class ProblemList {
     void addController(PartitionHealth metadataLog) {
         if (!metadataLog.hasLeader()) {
             add(
-                    Kind.NO_CONTROLLER,
-                    BrokerReport.UNKNOWN,
+                    "NO_CONTROLLER",
+                    Problem.CLUSTER,
                     "the controller quorum has no leader, so topics cannot be changed; "
                             + remedy(metadataLog.availability(), List.of(metadataLog)));
         }
@@ -136,13 +128,13 @@ final class ProblemList {
             }
         }
         leaderless.forEach((cause, affected) -> add(
-                Kind.LEADERLESS,
-                BrokerReport.UNKNOWN,
+                "LEADERLESS",
+                Problem.CLUSTER,
                 "no leader for "
                         + names(affected.stream().map(PartitionHealth::id).toList())
                         + ", so reads and writes fail; " + remedy(cause, affected)));
         waiting.forEach((id, affected) -> add(
-                Kind.COORDINATOR_UNAVAILABLE,
+                "COORDINATOR_UNAVAILABLE",
                 id,
                 "broker " + id + " leads " + names(affected)
                         + " but does not serve their groups or transactions, because it has not caught up with their"
@@ -189,12 +181,12 @@ final class ProblemList {
             }
         }
         byBroker.forEach((id, byState) ->
-                byState.values().forEach(findings -> add(Kind.UNDER_REPLICATED, id, describe(id, findings))));
+                byState.values().forEach(findings -> add("UNDER_REPLICATED", id, describe(id, findings))));
     }
 
     private boolean isDiskFull(int brokerId) {
         return problems.stream()
-                .anyMatch(problem -> problem.kind() == Kind.DISK_FULL && problem.brokerId() == brokerId);
+                .anyMatch(problem -> problem.kind().equals(DISK_FULL) && problem.brokerId() == brokerId);
     }
 
     private String describe(int brokerId, List<Finding> findings) {
@@ -224,42 +216,18 @@ final class ProblemList {
         };
     }
 
-    static String names(List<PartitionId> partitions) {
-        String named = partitions.stream()
-                .sorted(Comparator.comparing(
-                        id -> TopicName.isInternal(id.topic()) || id.topic().equals(MetadataGroup.TOPIC)))
-                .limit(MAX_NAMED_PARTITIONS)
-                .map(id -> id.topic() + "-" + id.partition())
-                .collect(Collectors.joining(", "));
-        int others = partitions.size() - MAX_NAMED_PARTITIONS;
-        return others > 0 ? named + " and " + others + " more" : named;
-    }
-
     /** A jump concerns a majority of the clocks, so one broker's view of it is enough. */
-    static List<Problem> warnings(Collection<BrokerReport> reports) {
-        Stream<Problem> jump = reports.stream()
-                .map(report -> report.expiry().clock())
+    void addClockJump(Collection<BrokerReport> reports) {
+        reports.stream()
+                .map(BrokerReport::clock)
                 .filter(MajorityClock.Status::hasJumped)
-                .limit(1)
-                .map(clock -> new Problem(Kind.CLOCK_JUMP, BrokerReport.UNKNOWN, clock.describeJump()));
-        Stream<Problem> paused = reports.stream()
-                .filter(report -> report.expiry().isRetentionPaused())
-                .map(report -> report.self().brokerId())
-                .map(id -> new Problem(
-                        Kind.RETENTION_PAUSED,
-                        id,
-                        "broker " + id + " has paused retention, because it cannot confirm its topic options with the"
-                                + " active controller, or the time with a majority of the nodes; restore their"
-                                + " connections, or finish the upgrade"));
-        Stream<Problem> conditions = reports.stream()
-                .flatMap(report -> report.conditions().warnings(report.self().brokerId()).stream());
-        Stream<Problem> queues = reports.stream()
-                .filter(report -> !report.queueProblem().isEmpty())
-                .map(report -> new Problem(Kind.QUEUE_STALLED, report.self().brokerId(), report.queueProblem()));
-        return Stream.of(jump, paused, conditions, queues).flatMap(part -> part).toList();
+                .findFirst()
+                .ifPresent(clock -> problems.add(Problem.warning("CLOCK_JUMP", Problem.CLUSTER, clock.describeJump())));
     }
 
-    List<Problem> toList() {
-        return List.copyOf(problems);
+    List<Problem> toList(Problem.Severity severity) {
+        return problems.stream()
+                .filter(problem -> problem.severity() == severity)
+                .toList();
     }
 }

@@ -8,7 +8,7 @@ import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -26,27 +26,17 @@ final class ReportMessages {
                 .setCorruptRanges(report.disk().corruptRanges())
                 .setRepairedRanges(report.disk().repairedRanges())
                 .addAllUnreachablePeers(report.unreachablePeers())
-                .addAllDivergences(report.divergences())
-                .setQueueProblem(report.queueProblem())
-                .addAllCompactionFailures(report.compactionFailures())
-                .setClockSkewMs(report.expiry().clock().skewMs())
-                .setClockJumpMs(report.expiry().clock().jumpMs())
-                .setClockJumpRemainingMs(report.expiry().clock().remainingMs())
-                .setRetentionPaused(report.expiry().isRetentionPaused())
-                .setStoreFailure(report.store().failure())
-                .setStoreReadsWork(report.store().readsWork())
-                .setStoreCorruptReplicas(report.store().corruptReplicas())
-                .setStoreCorruptObject(report.store().corruptObject())
-                .setCollectorFailure(report.store().collectorFailure())
-                .setScrubFailure(report.store().scrubFailure())
-                .putAllStoreOptions(report.store().options())
-                .setBackupOverdue(report.store().isBackupOverdue())
-                .addAllHalts(report.conditions().halts())
-                .setSlowness(report.conditions().slowness());
-        report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
-        report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
-        report.conditions()
-                .limits()
+                .setClockSkewMs(report.clock().skewMs())
+                .setClockJumpMs(report.clock().jumpMs())
+                .setClockJumpRemainingMs(report.clock().remainingMs())
+                .putAllStoreOptions(report.storeOptions());
+        report.problems()
+                .forEach(problem -> wire.addProblemsBuilder()
+                        .setWarning(problem.isWarning())
+                        .setKind(problem.kind())
+                        .setBrokerId(problem.brokerId())
+                        .setMessage(problem.message()));
+        report.limits()
                 .forEach(usage -> wire.addLimitsBuilder()
                         .setId(usage.limit().id())
                         .setUsed(usage.used())
@@ -111,40 +101,27 @@ final class ReportMessages {
                 new BrokerReport.Disk(
                         wire.getDiskState(), wire.getDiskStalled(), wire.getCorruptRanges(), wire.getRepairedRanges()),
                 wire.getUnreachablePeersList(),
-                wire.getDivergencesList(),
-                wire.getCompactionFailuresList(),
-                new BrokerReport.Expiry(
-                        new MajorityClock.Status(
-                                wire.getClockSkewMs(), wire.getClockJumpMs(), wire.getClockJumpRemainingMs()),
-                        wire.getRetentionPaused()),
-                conditions(wire),
-                new BrokerReport.Store(
-                        wire.getStoreFailure(),
-                        wire.getStoreReadsWork(),
-                        wire.getStoreCorruptReplicas(),
-                        wire.getStoreCorruptObject(),
-                        wire.getBackupOverdue(),
-                        wire.getCollectorFailure(),
-                        wire.getScrubFailure(),
-                        wire.getStoreOptionsMap()),
-                wire.getQueueProblem(),
+                new MajorityClock.Status(wire.getClockSkewMs(), wire.getClockJumpMs(), wire.getClockJumpRemainingMs()),
+                wire.getLimitsList().stream()
+                        .flatMap(usage -> decode(usage).stream())
+                        .toList(),
+                wire.getStoreOptionsMap(),
+                wire.getProblemsList().stream().map(ReportMessages::decode).toList(),
                 replicas);
     }
 
-    /** Omits the limits of a newer release. */
-    private static BrokerConditions conditions(GetReportResponse wire) {
-        return new BrokerConditions(
-                wire.getLimitsList().stream()
-                        .flatMap(usage -> Limit.of(usage.getId()).stream()
-                                .map(limit ->
-                                        new LimitUsage(limit, usage.getUsed(), usage.getMax(), usage.getRejections())))
-                        .toList(),
-                wire.hasDiskFullInMs() ? OptionalLong.of(wire.getDiskFullInMs()) : OptionalLong.empty(),
-                wire.hasCertificateRemainingMs()
-                        ? OptionalLong.of(wire.getCertificateRemainingMs())
-                        : OptionalLong.empty(),
-                wire.getSlowness(),
-                wire.getHaltsList());
+    /** Omits a limit that only a newer release knows. */
+    private static Optional<LimitUsage> decode(GetReportResponse.Limit wire) {
+        return Limit.of(wire.getId())
+                .map(limit -> new LimitUsage(limit, wire.getUsed(), wire.getMax(), wire.getRejections()));
+    }
+
+    private static Problem decode(GetReportResponse.Problem wire) {
+        return new Problem(
+                wire.getWarning() ? Problem.Severity.WARNING : Problem.Severity.ERROR,
+                wire.getKind(),
+                wire.getBrokerId(),
+                wire.getMessage());
     }
 
     private static BrokerReport.Replica decode(GetReportResponse.Replica wire) {
@@ -154,12 +131,12 @@ final class ReportMessages {
                 wire.getCommitIndex(),
                 wire.getLogStartOffset(),
                 wire.getHighWatermark(),
-                wire.getVoter() || !wire.hasVoters(),
-                wire.hasVoters() ? wire.getVoters() : BrokerReport.UNKNOWN,
+                wire.getVoter(),
+                wire.getVoters(),
                 wire.getWaiting(),
                 wire.hasHaltReason() ? wire.getHaltReason() : null,
                 wire.getProgressList().stream().map(ReportMessages::decode).toList(),
-                wire.hasSizeBytes() ? wire.getSizeBytes() : BrokerReport.UNKNOWN,
+                wire.getSizeBytes(),
                 wire.hasTiering() ? decode(wire.getTiering()) : TieringStatus.NONE,
                 wire.getStartsLate());
     }

@@ -1,6 +1,8 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.cluster.health.BrokerConditions.Slowness;
 import java.util.ArrayDeque;
+import java.util.Optional;
 
 /**
  * Decides whether this broker is slow but alive: its fsyncs are slow, or its event loops stall again and again. The
@@ -19,7 +21,7 @@ final class SlownessDetector {
     private record Stall(long endMs, long durationMs) {}
 
     private final ArrayDeque<Stall> stalls = new ArrayDeque<>();
-    private String cause = "";
+    private Optional<Slowness> cause = Optional.empty();
     private long holdMs;
     private long lastSlowMs;
 
@@ -34,8 +36,8 @@ final class SlownessDetector {
         return !stalls.isEmpty();
     }
 
-    /** Returns the cause of the slowness and its remedy, or an empty string. */
-    String update(long nowMs, boolean hasSlowSyncs) {
+    /** Returns why this broker is slow, if it is. */
+    Optional<Slowness> update(long nowMs, boolean hasSlowSyncs) {
         stalls.removeIf(stall -> nowMs - stall.endMs() > WINDOW_MS);
         boolean isStalling = stalls.size() >= MIN_STALLS
                 && stalls.stream().mapToLong(Stall::durationMs).sum() >= WINDOW_MS / 2;
@@ -45,11 +47,9 @@ final class SlownessDetector {
                 holdMs = isRelapse ? Math.min(2 * holdMs, MAX_HOLD_MS) : MIN_HOLD_MS;
             }
             lastSlowMs = nowMs;
-            cause = isStalling
-                    ? "its event loops stall for half of the time; check its CPU limit, swapping and garbage collection"
-                    : "its fsyncs take more than 0.5 s; check the device and its load";
+            cause = Optional.of(isStalling ? Slowness.EVENT_LOOPS : Slowness.FSYNCS);
         } else if (nowMs - lastSlowMs >= holdMs) {
-            cause = "";
+            cause = Optional.empty();
         }
         return cause;
     }

@@ -38,8 +38,6 @@ public final class Samples {
 
     private final Map<Metric, List<DataPointSnapshot>> points = new EnumMap<>(Metric.class);
 
-    Samples() {}
-
     /** Returns a metric's time series, of which there may be none. */
     public List<Sample> get(Metric metric) {
         return points.getOrDefault(metric, List.of()).stream()
@@ -63,7 +61,8 @@ public final class Samples {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    void add(Metric metric, double value, String... labelValues) {
+    /** Adds one time series, with a value for each of the metric's labels. */
+    public void add(Metric metric, double value, String... labelValues) {
         Labels labels = Labels.of(metric.labelNames(), labelValues);
         pointsOf(metric)
                 .add(
@@ -89,7 +88,7 @@ public final class Samples {
                         .build());
     }
 
-    void addAll(Samples other) {
+    public void addAll(Samples other) {
         other.points.forEach((metric, series) -> pointsOf(metric).addAll(series));
     }
 

@@ -1,12 +1,11 @@
 package dev.balsa.broker.cluster.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
-import dev.balsa.testing.Copy;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
@@ -19,15 +18,15 @@ class BrokerConditionsTest {
     private static final long HOUR_MS = 3_600_000;
 
     private static List<String> kinds(BrokerConditions conditions) {
-        return Stream.concat(conditions.problems(1).stream(), conditions.warnings(1).stream())
-                .map(problem -> problem.kind().name())
-                .toList();
+        return conditions.problems(1).stream().map(Problem::kind).toList();
     }
 
     private static List<String> kinds(Limit limit, long used) {
-        return kinds(Copy.of(BrokerConditions.NONE)
-                .with(BrokerConditions::limits, List.of(new LimitUsage(limit, used, 100, 0)))
-                .build());
+        return kinds(new BrokerConditions(
+                List.of(new LimitUsage(limit, used, 100, 0)),
+                OptionalLong.empty(),
+                OptionalLong.empty(),
+                Optional.empty()));
     }
 
     @Test
@@ -39,6 +38,23 @@ class BrokerConditionsTest {
         assertEquals(List.of(), kinds(Limit.FETCH_MEMORY, 100));
     }
 
+    @Test
+    void onlyAReachedLimitAndAnExpiredCertificateAreErrors() {
+        var near = new LimitUsage(Limit.PRODUCERS, 80, 100, 0);
+        var reached = new LimitUsage(Limit.PRODUCERS, 100, 100, 0);
+        var slow = Optional.of(BrokerConditions.Slowness.FSYNCS);
+        assertEquals(
+                List.of("LIMIT_REACHED", "CERTIFICATE_EXPIRED"),
+                Stream.of(0L, HOUR_MS)
+                        .map(ms -> new BrokerConditions(
+                                List.of(near, reached), OptionalLong.of(1), OptionalLong.of(ms), slow))
+                        .flatMap(conditions -> conditions.problems(1).stream())
+                        .filter(problem -> !problem.isWarning())
+                        .map(Problem::kind)
+                        .distinct()
+                        .toList());
+    }
+
     @ParameterizedTest
     @CsvSource({"169, ''", "167, CERTIFICATE_EXPIRING", "-1, CERTIFICATE_EXPIRED"})
     void certificateIsReportedAWeekAhead(long hours, String kind) {
@@ -47,7 +63,7 @@ class BrokerConditionsTest {
                 String.join(
                         "",
                         kinds(new BrokerConditions(
-                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS), "", List.of()))));
+                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS), Optional.empty()))));
     }
 
     private static OptionalLong forecast(LongUnaryOperator availableAtSecond) {
@@ -63,7 +79,7 @@ class BrokerConditionsTest {
         assertEquals(HOUR_MS, fullInMs.orElseThrow(), 0.02 * HOUR_MS);
         assertEquals(
                 List.of("DISK_FILLING"),
-                kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), "", List.of())));
+                kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), Optional.empty())));
     }
 
     @Test
@@ -76,10 +92,10 @@ class BrokerConditionsTest {
     void onlyRepeatedStallsMakeABrokerSlow() {
         SlownessDetector detector = new SlownessDetector();
         detector.onProbe(60_000, 60_000);
-        assertEquals("", detector.update(60_000, false));
+        assertEquals(Optional.empty(), detector.update(60_000, false));
         LongStream.rangeClosed(1, 25).forEach(stall -> detector.onProbe(100_000 + 600 * stall, 500));
-        assertNotEquals("", detector.update(115_000, false));
-        assertEquals("", detector.update(150_000, false));
+        assertEquals(Optional.of(BrokerConditions.Slowness.EVENT_LOOPS), detector.update(115_000, false));
+        assertEquals(Optional.empty(), detector.update(150_000, false));
     }
 
     @Test
@@ -88,7 +104,7 @@ class BrokerConditionsTest {
         int changes = 0;
         boolean wasSlow = false;
         for (long second = 0; second < 3_600; second++) {
-            boolean isSlow = !detector.update(1_000 * second, second % 60 == 0).isEmpty();
+            boolean isSlow = detector.update(1_000 * second, second % 60 == 0).isPresent();
             changes += isSlow == wasSlow ? 0 : 1;
             wasSlow = isSlow;
         }

@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import com.google.re2j.Pattern;
+import dev.balsa.broker.backup.BackupHealth;
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -14,6 +16,9 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.partition.common.TieringStatus;
+import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.broker.tiering.UploadHealth;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
@@ -36,6 +41,7 @@ import org.junit.jupiter.api.Test;
 
 /** Each test changes the reports of a healthy cluster in which broker 1 leads the metadata log and partition t-0. */
 class ClusterEvidenceTest {
+    private static final long NOW_MS = 3_600_000;
     private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final List<ReplicaId> VOTERS = List.of(id(1), id(2), id(3));
     private static final BrokerReport.Disk OPEN = new BrokerReport.Disk("OPEN", false, 0, 0);
@@ -44,6 +50,8 @@ class ClusterEvidenceTest {
     private final ImageBuilder image = new ImageBuilder(MetadataImage.EMPTY).version(5);
     private final SortedMap<Integer, BrokerReport> reports = new TreeMap<>();
     private final Set<Integer> connected = new HashSet<>();
+    private final List<HealthCheck> checks =
+            List.of(new UploadHealth(), new BackupHealth(() -> ClusterTime.of(NOW_MS)));
 
     @BeforeEach
     void startHealthy() {
@@ -84,12 +92,10 @@ class ClusterEvidenceTest {
                         5,
                         OPEN,
                         new ArrayList<>(),
+                        new MajorityClock.Status(0, 0, 0),
+                        List.of(),
+                        new TreeMap<>(),
                         new ArrayList<>(),
-                        new ArrayList<>(),
-                        BrokerReport.Expiry.NORMAL,
-                        BrokerConditions.NONE,
-                        BrokerReport.Store.NORMAL,
-                        "",
                         new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -106,12 +112,10 @@ class ClusterEvidenceTest {
                         metadataVersion,
                         disk,
                         List.of(),
+                        new MajorityClock.Status(0, 0, 0),
                         List.of(),
+                        new TreeMap<>(),
                         List.of(),
-                        BrokerReport.Expiry.NORMAL,
-                        BrokerConditions.NONE,
-                        BrokerReport.Store.NORMAL,
-                        "",
                         report(id.brokerId()).replicas()));
     }
 
@@ -129,35 +133,30 @@ class ClusterEvidenceTest {
     }
 
     private void assertLeaderless(Availability expected) {
-        ClusterHealth health = evidence(Map.of()).verdict();
+        ClusterHealth health = evidence(Map.of()).verdict(checks);
         assertEquals(expected, health.partitions().getFirst().availability());
         assertEquals(
                 List.of(expected == Availability.MAJORITY_GONE),
                 health.problems().stream()
-                        .filter(problem -> problem.kind() == ClusterHealth.Kind.LEADERLESS)
+                        .filter(problem -> problem.kind().equals("LEADERLESS"))
                         .map(problem -> problem.message().contains("cluster recover"))
                         .toList());
     }
 
     private void assertProblems(String... prefixes) {
-        ClusterHealth health = evidence(Map.of()).verdict();
+        ClusterHealth health = evidence(Map.of()).verdict(checks);
         assertLinesMatch(
                 Stream.of(prefixes).map(prefix -> Pattern.quote(prefix) + ".*"),
-                health.problems().stream().map(ClusterHealth.Problem::message));
+                health.problems().stream().map(Problem::message));
         assertEquals(prefixes.length == 0, health.isHealthy());
     }
 
-    private void assertWarnings(ClusterHealth.Kind... kinds) {
+    private void assertWarnings(String... kinds) {
         assertEquals(
                 List.of(kinds),
-                evidence(Map.of()).verdict().warnings().stream()
-                        .map(ClusterHealth.Problem::kind)
+                evidence(Map.of()).verdict(checks).warnings().stream()
+                        .map(Problem::kind)
                         .toList());
-    }
-
-    private void reportStore(int broker, BrokerReport.Store store) {
-        reports.put(
-                broker, Copy.of(report(broker)).with(BrokerReport::store, store).build());
     }
 
     private void reportTiering(long localStartOffset, long lagMs) {
@@ -176,29 +175,27 @@ class ClusterEvidenceTest {
     }
 
     @Test
-    void unavailableStoreIsAProblemOnlyIfItHasTheOnlyCopy() {
-        reportStore(1, new BrokerReport.Store("timed out", false, 0, "", false, "", "", Map.of()));
+    void uploadLag() {
         reportTiering(0, 1_000);
-        assertProblems();
-        assertWarnings(ClusterHealth.Kind.OBJECT_STORE_UNAVAILABLE);
+        assertWarnings();
         reportTiering(5, 3_600_000);
-        assertProblems("broker 1 cannot use the object store, so reads of tiered records fail: timed out");
-        assertWarnings(ClusterHealth.Kind.UPLOAD_LAG);
-    }
-
-    @Test
-    void corruptObject() {
-        reportStore(2, new BrokerReport.Store("", false, 1, "k is missing", false, "", "", Map.of()));
-        assertProblems("broker 2 cannot read all tiered records");
+        assertProblems();
+        assertWarnings("UPLOAD_LAG");
     }
 
     @Test
     void activeControllerDecidesWhetherABackupIsOverdue() {
-        var overdue = new BrokerReport.Store("", false, 0, "", true, "", "", Map.of());
-        reportStore(2, overdue);
+        image.apply(new MetadataRecord.BackupsChanged(Copy.of(BackupState.INITIAL)
+                .with(BackupState::scheduledAtMs, 1L)
+                .build()));
+        String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
+        report(2).storeOptions().put(interval, "1000");
+        report(1).storeOptions().put(interval, "0");
         assertWarnings();
-        reportStore(1, overdue);
-        assertWarnings(ClusterHealth.Kind.BACKUP_OVERDUE);
+        report(1).storeOptions().put(interval, Long.toString(NOW_MS));
+        assertWarnings();
+        report(1).storeOptions().put(interval, "1000");
+        assertWarnings("BACKUP_OVERDUE");
     }
 
     @Test
@@ -208,7 +205,7 @@ class ClusterEvidenceTest {
         assertProblems("the cluster is being restored");
         startRestore(BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC, "t");
         assertProblems();
-        assertWarnings(ClusterHealth.Kind.RESTORE_RUNNING);
+        assertWarnings("RESTORE_RUNNING");
         startRestore(BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC, "other");
         assertLeaderless(Availability.ELECTING);
     }
@@ -340,7 +337,7 @@ class ClusterEvidenceTest {
         assertLeaderless(Availability.MAJORITY_IMPAIRED);
         assertLinesMatch(
                 Stream.of(">> >>", "broker 1 runs.*", "broker 2 is connected.*", "broker 3 is dead.*", ">> >>"),
-                evidence(Map.of()).verdict().problems().stream().map(ClusterHealth.Problem::message));
+                evidence(Map.of()).verdict(checks).problems().stream().map(Problem::message));
 
         connected.remove(2);
         assertLeaderless(Availability.MAJORITY_GONE);
@@ -378,9 +375,9 @@ class ClusterEvidenceTest {
     }
 
     private List<Integer> lostRecords() {
-        return evidence(Map.of()).verdict().problems().stream()
-                .filter(problem -> problem.kind() == ClusterHealth.Kind.DISK_CORRUPT)
-                .map(ClusterHealth.Problem::brokerId)
+        return evidence(Map.of()).verdict(checks).problems().stream()
+                .filter(problem -> problem.kind().equals("DISK_CORRUPT"))
+                .map(Problem::brokerId)
                 .toList();
     }
 
@@ -388,7 +385,7 @@ class ClusterEvidenceTest {
     void earlierRoundCoversAnElectionButNotALostMajority() {
         Map<RaftGroupId, PartitionEvidence> earlier = evidence(Map.of()).groups("");
         report(2).replicas().put(GROUP, follower(3, 10, null));
-        assertEquals(List.of(), evidence(earlier).verdict().problems());
+        assertEquals(List.of(), evidence(earlier).verdict(checks).problems());
 
         reports.keySet().removeAll(List.of(1, 3));
         report(2).unreachablePeers().addAll(List.of(1, 3));
@@ -406,9 +403,9 @@ class ClusterEvidenceTest {
                 .build();
         report(1).replicas().put(GROUP, former);
         assertEquals(
-                List.of(ClusterHealth.Kind.UNDER_REPLICATED),
-                evidence(Map.of()).verdict().problems().stream()
-                        .map(ClusterHealth.Problem::kind)
+                List.of("UNDER_REPLICATED"),
+                evidence(Map.of()).verdict(checks).problems().stream()
+                        .map(Problem::kind)
                         .toList());
         assertEquals(
                 Availability.ELECTING,
@@ -433,7 +430,7 @@ class ClusterEvidenceTest {
 
     @Test
     void divergedBroker() {
-        report(2).divergences().add("t-0 conflicts");
+        report(2).problems().addAll(new DivergenceHealth(() -> List.of("t-0 conflicts")).checkBroker(2));
         assertProblems("broker 2 has diverged: t-0 conflicts");
     }
 
@@ -467,10 +464,8 @@ class ClusterEvidenceTest {
     }
 
     @Test
-    void leaderOfAnOlderReleaseIsComparedWithTheFollowersOwnReports() {
+    void leaderThatReportsNoProgressIsNoLeader() {
         lead(GROUP);
-        assertProblems();
-        report(3).replicas().put(GROUP, follower(2, 9, null));
-        assertProblems("lagging replicas on broker 3: t-0");
+        assertProblems("no leader for t-0");
     }
 }
