@@ -12,13 +12,7 @@ import java.util.TreeMap;
 /** A parsed broker configuration: a valid value and its source for every option. */
 public final class BrokerConfig {
     /** @param text the unparsed value */
-    private record Setting(Object value, String text, ConfigSource source) {
-        String canonical() {
-            return value instanceof Number || value instanceof Boolean || value instanceof String
-                    ? value.toString()
-                    : text;
-        }
-    }
+    private record Setting(Object value, String text, String canonical, ConfigSource source) {}
 
     private final Map<String, Setting> settings;
 
@@ -33,11 +27,13 @@ public final class BrokerConfig {
         /** @throws IllegalArgumentException if the text is not a valid value for the option */
         <T> void set(ConfigKey<T> key, String text, ConfigSource source) {
             Object value = Objects.requireNonNull(key.parse(text));
-            settings.put(key.name(), new Setting(value, text, source));
+            settings.put(
+                    key.name(),
+                    new Setting(value, text, key.type().canonical(text).orElse(text), source));
         }
 
         void setUnused(String name, String value, ConfigSource source) {
-            settings.put(name, new Setting(value, value, source));
+            settings.put(name, new Setting(value, value, value, source));
         }
 
         BrokerConfig build() {

@@ -5,7 +5,6 @@ import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -16,7 +15,7 @@ public final class BrokerKeys {
 
     public static final ConfigKey<Optional<Integer>> NODE_ID = key(
             "node.id",
-            ConfigType.optional(ConfigType.number(0, Integer.MAX_VALUE)),
+            ConfigType.optional(ConfigType.intAtLeast(0)).as(ConfigType.Kind.INT),
             "",
             "Id of this node, unique in the cluster. Required while the data directory is empty; later compared with the stored id.");
     public static final ConfigKey<Optional<String>> CLUSTER_ID = key(
@@ -172,13 +171,8 @@ public final class BrokerKeys {
             "A replica that lacks about this much committed data copies it straight to its segments, bypassing the"
                     + " journal. 0 sends everything through the journal.");
 
-    public static final ConfigKey<Long> BACKUP_INTERVAL_MS = key(
-            "backup.interval.ms",
-            ConfigType.longNumber(0, Long.MAX_VALUE),
-            "0",
-            DynamicOptions.BACKUP_INTERVAL_MS.doc());
-    public static final ConfigKey<Integer> BACKUP_KEEP =
-            key("backup.keep", ConfigType.number(1, 1_000), "7", DynamicOptions.BACKUP_KEEP.doc());
+    public static final ConfigKey<Long> BACKUP_INTERVAL_MS = declare(DynamicOptions.BACKUP_INTERVAL_MS);
+    public static final ConfigKey<Integer> BACKUP_KEEP = declare(DynamicOptions.BACKUP_KEEP);
 
     public static final ConfigKey<Integer> RETENTION_CHECK_INTERVAL_MS = key(
             "log.retention.check.interval.ms",
@@ -366,7 +360,8 @@ public final class BrokerKeys {
             "Denies every request that no ACL allows, unless it comes from one of super.users. Set it on all brokers.");
     public static final ConfigKey<List<String>> SUPER_USERS = key(
             "super.users",
-            ConfigType.ofText("User:NAME, separated by semicolons", BrokerKeys::principals),
+            ConfigType.ofText("User:NAME, separated by semicolons", BrokerKeys::principals)
+                    .as(ConfigType.Kind.LIST),
             "",
             "Principals that may do everything, whatever the ACLs say. Set the same list on all brokers.");
     public static final ConfigKey<Boolean> METRICS_ANONYMOUS_ENABLE = key(
@@ -394,13 +389,8 @@ public final class BrokerKeys {
     static final List<ConfigKey<?>> TOPIC_DEFAULTS = Stream.concat(
                     Stream.concat(DynamicOptions.TOPIC_DEFAULTS.stream(), DynamicOptions.SHARE_DEFAULTS.stream()),
                     DynamicOptions.ALIASES.stream().map(DynamicOptions.Alias::definition))
-            .<ConfigKey<?>>map(option -> option.name().equals(MESSAGE_MAX_BYTES.name())
-                    ? MESSAGE_MAX_BYTES
-                    : key(
-                            option.name(),
-                            option.type().toConfigType(),
-                            Objects.requireNonNull(option.defaultText()),
-                            option.doc()))
+            .<ConfigKey<?>>map(
+                    option -> option.name().equals(MESSAGE_MAX_BYTES.name()) ? MESSAGE_MAX_BYTES : declare(option))
             .toList();
 
     /** All options, in the order of their declaration. */
@@ -410,7 +400,10 @@ public final class BrokerKeys {
     private BrokerKeys() {}
 
     private static <T> ConfigKey<T> key(String name, ConfigType<T> type, String defaultText, String doc) {
-        ConfigKey<T> key = new ConfigKey<>(name, type, defaultText, doc);
+        return declare(new ConfigKey<>(name, type, defaultText, doc));
+    }
+
+    private static <T> ConfigKey<T> declare(ConfigKey<T> key) {
         DECLARED.add(key);
         return key;
     }

@@ -1,7 +1,6 @@
 package dev.balsa.broker.config;
 
 import dev.balsa.common.config.ConfigKey;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -18,7 +17,7 @@ public final class BrokerOptions {
             "group.consumer.max.session.timeout.ms", "group.max.session.timeout.ms");
 
     /** By name. */
-    public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
+    public static final SortedMap<String, ConfigKey<?>> ALL = ConfigKey.byName(Stream.of(
                     BrokerKeys.ALL.stream().map(BrokerOptions::definition),
                     DynamicOptions.ALIASES.stream().map(DynamicOptions.Alias::definition),
                     DynamicOptions.ALL.values().stream(),
@@ -37,17 +36,13 @@ public final class BrokerOptions {
                 .orElse("set it in the configuration file, and restart the broker");
     }
 
-    private static OptionDefinition definition(ConfigKey<?> key) {
+    /** Kafka describes sizes in bytes, and an empty default as none. */
+    private static ConfigKey<?> definition(ConfigKey<?> key) {
         String text = Objects.requireNonNull(key.defaultText());
-        Object value = Objects.requireNonNull(key.parse(text));
-        ValueType.Kind kind = switch (value) {
-            case Boolean _ -> ValueType.Kind.BOOLEAN;
-            case Integer _ -> ValueType.Kind.INT;
-            case Long _ -> ValueType.Kind.LONG;
-            case List<?> _ -> ValueType.Kind.LIST;
-            default -> key.equals(BrokerKeys.NODE_ID) ? ValueType.Kind.INT : ValueType.Kind.STRING;
-        };
-        String canonical = value instanceof Number ? value.toString() : text;
-        return new OptionDefinition(key.name(), ValueType.of(kind), text.isEmpty() ? null : canonical, key.doc());
+        return new ConfigKey<>(
+                key.name(),
+                key.type(),
+                text.isEmpty() ? null : key.type().canonical(text).orElseThrow(),
+                key.doc());
     }
 }

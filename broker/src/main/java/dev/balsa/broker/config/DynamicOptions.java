@@ -1,5 +1,7 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.stream.Stream;
@@ -9,26 +11,26 @@ public final class DynamicOptions {
     public static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
     public static final String FOLLOWER_THROTTLE = "follower.replication.throttled.rate";
 
-    static final OptionDefinition BACKUP_INTERVAL_MS = new OptionDefinition(
+    static final ConfigKey<Long> BACKUP_INTERVAL_MS = new ConfigKey<>(
             "backup.interval.ms",
-            ValueType.atLeast(0),
+            ConfigType.longNumber(0, Long.MAX_VALUE),
             "0",
             "Time between the starts of scheduled backups; 0 for none. A cluster without topics takes none.");
-    static final OptionDefinition BACKUP_KEEP = new OptionDefinition(
+    static final ConfigKey<Integer> BACKUP_KEEP = new ConfigKey<>(
             "backup.keep",
-            ValueType.number(1, 1_000),
+            ConfigType.number(1, 1_000),
             "7",
             "Number of scheduled backups to keep. A lower value affects existing backups only if it is set at run time.");
 
-    public static final OptionDefinition STORE_TAKEOVER = new OptionDefinition(
+    public static final ConfigKey<Long> STORE_TAKEOVER = new ConfigKey<>(
             "object.store.takeover",
-            ValueType.number(0, 1L << 50),
+            ConfigType.longNumber(0, 1L << 50),
             "0",
             "Takes the cluster's objects over from a stopped copy of the cluster whose last claim has at most this number.");
 
-    public static final OptionDefinition STORE_FROZEN = new OptionDefinition(
+    public static final ConfigKey<Boolean> STORE_FROZEN = new ConfigKey<>(
             "object.store.frozen",
-            ValueType.BOOLEAN,
+            ConfigType.flag(),
             "false",
             "Stops uploads, backups, the deletion of objects and of local segments, so that the object store can be copied and moved.");
 
@@ -43,14 +45,14 @@ public final class DynamicOptions {
             List.of(BACKUP_INTERVAL_MS.name(), BACKUP_KEEP.name(), STORE_TAKEOVER.name(), STORE_FROZEN.name());
 
     /** The defaults of topic options, which the configuration file may set too. */
-    static final List<OptionDefinition> TOPIC_DEFAULTS = Stream.of(TopicOption.values())
+    static final List<ConfigKey<?>> TOPIC_DEFAULTS = TopicOption.values().stream()
             .filter(option -> !option.brokerKey().isEmpty())
-            .map(DynamicOptions::topicDefault)
+            .<ConfigKey<?>>map(DynamicOptions::topicDefault)
             .toList();
 
     /** The defaults of share groups, which the configuration file may set too. */
-    static final List<OptionDefinition> SHARE_DEFAULTS = GroupOptions.SHARE_DEFAULTS.stream()
-            .map(DynamicOptions::groupDefault)
+    static final List<ConfigKey<?>> SHARE_DEFAULTS = GroupOptions.SHARE_DEFAULTS.stream()
+            .<ConfigKey<?>>map(DynamicOptions::groupDefault)
             .toList();
 
     /** In order of precedence, which is below that of the option's own name. */
@@ -61,7 +63,7 @@ public final class DynamicOptions {
             new Alias("segment.bytes", TopicOption.SEGMENT_BYTES, 1, 1 << 20));
 
     /** By name. */
-    public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
+    public static final SortedMap<String, ConfigKey<?>> ALL = ConfigKey.byName(Stream.of(
                     TOPIC_DEFAULTS,
                     SHARE_DEFAULTS,
                     List.of(
@@ -84,17 +86,20 @@ public final class DynamicOptions {
      *
      * @param factor converts its unit to that of the topic option
      */
-    public record Alias(String name, TopicOption option, long factor, int min) {
+    public record Alias(String name, TopicOption<?> option, long factor, int min) {
         /** Returns the value of the topic option. */
         public String convert(String text) {
             return Long.toString(Math.max(-1, Long.parseLong(text) * factor));
         }
 
-        OptionDefinition definition() {
-            ValueType type = asDefault(option, ValueType.intAtLeast(min));
-            return new OptionDefinition(
+        ConfigKey<?> definition() {
+            ConfigType<?> type = asDefault(option, ConfigType.intAtLeast(min));
+            if (factor == 1) {
+                type = type.inBytes();
+            }
+            return new ConfigKey<>(
                     name,
-                    factor == 1 ? type.inBytes() : type,
+                    type,
                     Long.toString(Long.parseLong(option.defaultText()) / factor),
                     "Stands in for " + option.brokerKey() + " if that is not set.");
         }
@@ -102,9 +107,9 @@ public final class DynamicOptions {
 
     private DynamicOptions() {}
 
-    private static OptionDefinition topicDefault(TopicOption option) {
-        OptionDefinition topic = option.definition();
-        return new OptionDefinition(
+    private static ConfigKey<?> topicDefault(TopicOption<?> option) {
+        ConfigKey<?> topic = option.definition();
+        return new ConfigKey<>(
                 option.brokerKey(),
                 asDefault(option, topic.type()),
                 topic.defaultText(),
@@ -112,25 +117,26 @@ public final class DynamicOptions {
     }
 
     /** Excludes the values that one topic may have, but not all. */
-    private static ValueType asDefault(TopicOption option, ValueType type) {
-        return switch (option) {
+    private static ConfigType<?> asDefault(TopicOption<?> option, ConfigType<?> type) {
+        if (option == TopicOption.MIN_INSYNC_REPLICAS) {
             // A higher default would be a false promise to every topic with three replicas.
-            case MIN_INSYNC_REPLICAS -> ValueType.number(1, 2);
-            // As in Kafka. Zero is easily taken for no limit, and would empty every topic.
-            case RETENTION_MS -> type.exceptZero();
-            default -> type;
-        };
+            return ConfigType.number(1, 2);
+        }
+        // As in Kafka. Zero is easily taken for no limit, and would empty every topic.
+        return option == TopicOption.RETENTION_MS
+                ? type.where(type.range() + ", but not 0", value -> ((Number) value).longValue() != 0)
+                : type;
     }
 
-    private static OptionDefinition groupDefault(OptionDefinition option) {
-        return new OptionDefinition(
+    private static ConfigKey<?> groupDefault(ConfigKey<?> option) {
+        return new ConfigKey<>(
                 GroupOptions.BROKER_PREFIX + option.name(), option.type(), option.defaultText(), option.doc());
     }
 
-    private static OptionDefinition throttle(String name) {
-        return new OptionDefinition(
+    private static ConfigKey<?> throttle(String name) {
+        return new ConfigKey<>(
                 name,
-                ValueType.atLeast(0).inBytes(),
+                ConfigType.atLeast(0).inBytes(),
                 Long.toString(Long.MAX_VALUE),
                 "Bytes per second at which this broker, as leader, copies throttled partitions to their new replicas.");
     }

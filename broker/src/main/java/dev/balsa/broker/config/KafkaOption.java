@@ -1,5 +1,8 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
+import dev.balsa.common.config.ConfigType.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -16,7 +19,7 @@ import java.util.Optional;
  *
  * @param isDynamic whether it can be set at run time
  */
-public record KafkaOption(OptionDefinition definition, boolean isDynamic) {
+public record KafkaOption(ConfigKey<?> definition, boolean isDynamic) {
     /** By name. */
     public static final Map<String, KafkaOption> ALL = load();
 
@@ -36,6 +39,17 @@ public record KafkaOption(OptionDefinition definition, boolean isDynamic) {
                 "the value is invalid; allowed: " + definition.type().range()));
     }
 
+    private static ConfigType<?> anyValue(Kind kind) {
+        return switch (kind) {
+            case BOOLEAN -> ConfigType.flag();
+            case INT -> ConfigType.intAtLeast(Integer.MIN_VALUE);
+            case SHORT -> ConfigType.number(Short.MIN_VALUE, Short.MAX_VALUE).as(kind);
+            case LONG -> ConfigType.atLeast(Long.MIN_VALUE);
+            case DOUBLE -> ConfigType.decimal();
+            case STRING, LIST, CLASS, PASSWORD -> ConfigType.text(1_024).as(kind);
+        };
+    }
+
     private static Map<String, KafkaOption> load() {
         Map<String, KafkaOption> options = new LinkedHashMap<>();
         String doc = "";
@@ -46,8 +60,8 @@ public record KafkaOption(OptionDefinition definition, boolean isDynamic) {
                 if (line.startsWith(" ")) {
                     String[] fields = line.strip().split(" ", -1);
                     String[] option = fields[0].split("=", 2);
-                    ValueType type = ValueType.of(ValueType.Kind.valueOf(fields[1]));
-                    var definition = new OptionDefinition(option[0], type, option.length > 1 ? option[1] : null, doc);
+                    ConfigType<?> type = anyValue(Kind.valueOf(fields[1]));
+                    var definition = new ConfigKey<>(option[0], type, option.length > 1 ? option[1] : null, doc);
                     options.put(option[0], new KafkaOption(definition, fields.length > 2));
                 } else {
                     doc = line;

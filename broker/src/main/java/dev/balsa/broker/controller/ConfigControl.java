@@ -2,9 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.config.ValueType;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
@@ -16,6 +14,8 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.config.Suggestion;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
@@ -148,7 +148,7 @@ final class ConfigControl {
         SortedMap<String, String> after = new TreeMap<>(before);
         Set<String> seen = new HashSet<>();
         for (ConfigChange change : changes) {
-            OptionDefinition option = requireOption(scope.type(), change.name());
+            ConfigKey<?> option = requireOption(scope.type(), change.name());
             if (!seen.add(option.name())) {
                 throw invalid(option.name() + " cannot be changed twice in one request");
             }
@@ -170,18 +170,18 @@ final class ConfigControl {
     }
 
     private static String changeList(
-            MetadataImage image, OptionDefinition option, @Nullable String before, ConfigChange change)
+            MetadataImage image, ConfigKey<?> option, @Nullable String before, ConfigChange change)
             throws FailureException {
-        if (option.type().kind() != ValueType.Kind.LIST) {
+        if (option.type().kind() != ConfigType.Kind.LIST) {
             throw invalid(option.name() + " is not a list; set its whole value");
         }
-        TopicOption policy = TopicOption.CLEANUP_POLICY;
+        TopicOption<?> policy = TopicOption.CLEANUP_POLICY;
         // Starting from the built-in default would turn deletion on in a cluster whose default is compaction.
         String byDefault = List.of(policy.key(), policy.brokerKey()).contains(option.name())
                 ? TopicDefaults.of(image).get(policy).text()
                 : Objects.requireNonNullElse(option.defaultText(), "");
-        Set<String> elements = new LinkedHashSet<>(ValueType.elements(Objects.requireNonNullElse(before, byDefault)));
-        ValueType.elements(change.value())
+        Set<String> elements = new LinkedHashSet<>(ConfigType.elements(Objects.requireNonNullElse(before, byDefault)));
+        ConfigType.elements(change.value())
                 .forEach(change.operation() == ConfigChange.Operation.APPEND ? elements::add : elements::remove);
         return String.join(",", elements);
     }
@@ -199,7 +199,7 @@ final class ConfigControl {
     }
 
     private static void checkLevels(MetadataImage image, Map<String, String> configs) throws FailureException {
-        for (TopicOption option : TopicOption.values()) {
+        for (TopicOption<?> option : TopicOption.values()) {
             if (!isBaseline(option, configs)) {
                 FeatureControl.checkLevel(
                         "this value of " + option.key(), FeatureLevel.KAFKA_ADMINISTRATION, image.featureLevel());
@@ -208,17 +208,17 @@ final class ConfigControl {
     }
 
     /** A broker of the baseline ignores the options that it does not know, and fails on values outside its ranges. */
-    private static boolean isBaseline(TopicOption option, Map<String, String> configs) {
-        return switch (option) {
-            case RETENTION_BYTES -> number(configs, option) >= -1;
-            case MAX_MESSAGE_BYTES -> number(configs, option) <= MAX_BASELINE_BATCH_BYTES;
-            case COMPRESSION_TYPE, MESSAGE_TIMESTAMP_BEFORE_MAX_MS, MAX_DECOMPRESSED_MESSAGE_BYTES ->
+    private static boolean isBaseline(TopicOption<?> option, Map<String, String> configs) {
+        return switch (option.key()) {
+            case "retention.bytes" -> number(configs, option) >= -1;
+            case "max.message.bytes" -> number(configs, option) <= MAX_BASELINE_BATCH_BYTES;
+            case "compression.type", "message.timestamp.before.max.ms", "max.decompressed.message.bytes" ->
                 configs.getOrDefault(option.key(), option.defaultText()).equals(option.defaultText());
             default -> true;
         };
     }
 
-    private static long number(Map<String, String> configs, TopicOption option) {
+    private static long number(Map<String, String> configs, TopicOption<?> option) {
         return Long.parseLong(configs.getOrDefault(option.key(), option.defaultText()));
     }
 
@@ -238,13 +238,13 @@ final class ConfigControl {
         }
     }
 
-    private static OptionDefinition requireOption(ConfigScope.Type type, String name) throws FailureException {
-        Map<String, OptionDefinition> options = switch (type) {
+    private static ConfigKey<?> requireOption(ConfigScope.Type type, String name) throws FailureException {
+        Map<String, ConfigKey<?>> options = switch (type) {
             case TOPIC -> TopicOption.ALL;
             case BROKER -> DynamicOptions.ALL;
             case GROUP -> GroupOptions.ALL;
         };
-        OptionDefinition option = options.get(name);
+        ConfigKey<?> option = options.get(name);
         if (option != null) {
             return option;
         }

@@ -47,7 +47,7 @@ final class DeadLetterTopics {
     static List<MetadataRecord> choose(MetadataImage image, String group, Map<String, String> options)
             throws FailureException {
         String name = options.getOrDefault(OPTION, "");
-        if (name.isEmpty() || name.equals(ShareOptions.text(image, group, GroupOptions.DEAD_LETTER_TOPIC))) {
+        if (name.isEmpty() || name.equals(ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC))) {
             return List.of();
         }
         TopicImage topic = image.topic(name);

@@ -56,7 +56,7 @@ final class QueueControl {
                     .toException();
         }
         checkPartitions(image, topic.partitions().size(), live);
-        boolean isRedrive = ShareOptions.text(image, request.group(), GroupOptions.DEAD_LETTER_TOPIC)
+        boolean isRedrive = ShareOptions.get(image, request.group(), GroupOptions.DEAD_LETTER_TOPIC)
                 .equals(topic.name());
         var queue = new QueueImage(newId(image, ids), request.group(), topic.id(), request.startOffsets(), isRedrive);
         return new CommandDecision(List.of(new MetadataRecord.QueueCreated(queue)), new CommandResult.QueuesChanged(1));

@@ -31,7 +31,7 @@ public sealed interface RestoreRequest {
             List<RestoreSource> sources,
             List<QueueImage> queues) {
         /** The value that an option has once the topic is restored. */
-        public String option(TopicOption option) {
+        public String option(TopicOption<?> option) {
             return Stream.of(overrides, configs, defaults)
                     .flatMap(options -> Stream.ofNullable(options.get(option.key())))
                     .findFirst()

@@ -17,7 +17,7 @@ import java.util.Objects;
 final class TieringOptions {
     private static final long SAME_AS_TOTAL = -2;
 
-    private static final List<TopicOption> RELATED = List.of(
+    private static final List<TopicOption<?>> RELATED = List.of(
             TopicOption.REMOTE_STORAGE_ENABLE,
             TopicOption.REMOTE_LOG_COPY_DISABLE,
             TopicOption.CLEANUP_POLICY,
@@ -71,7 +71,7 @@ final class TieringOptions {
     }
 
     private static void checkLocal(
-            TopicOption local, TopicOption total, Map<String, String> configs, TopicDefaults defaults)
+            TopicOption<Long> local, TopicOption<Long> total, Map<String, String> configs, TopicDefaults defaults)
             throws FailureException {
         long localLimit = defaults.valueOf(local, configs);
         long totalLimit = defaults.valueOf(total, configs);
@@ -89,7 +89,7 @@ final class TieringOptions {
         }
     }
 
-    private static boolean isSet(TopicOption option, Map<String, String> configs) {
+    private static boolean isSet(TopicOption<?> option, Map<String, String> configs) {
         return Boolean.parseBoolean(configs.get(option.key()));
     }
 }

@@ -28,7 +28,7 @@ final class TopicWarnings {
             warnings.add("replication factor " + replicas + " survives the loss of " + (replicas - 1) / 2
                     + " replicas, as " + (replicas - 1) + " does");
         }
-        TopicOption unclean = TopicOption.UNCLEAN_LEADER_ELECTION_ENABLE;
+        TopicOption<?> unclean = TopicOption.UNCLEAN_LEADER_ELECTION_ENABLE;
         if (Boolean.parseBoolean(topic.configs().get(unclean.key()))) {
             warnings.add(unclean.key() + ": " + unclean.definition().doc());
         }

@@ -1,9 +1,6 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
-import java.util.function.Function;
-import java.util.function.ToIntFunction;
 
 /**
  * The group options that apply to one queue.
@@ -30,24 +27,28 @@ public record QueueOptions(
      * created there reads only committed records, even if its leader has not heard that the topic is in use again.
      */
     public static QueueOptions of(MetadataImage image, QueueImage queue) {
-        Function<OptionDefinition, String> text = option -> ShareOptions.text(image, queue.group(), option);
-        ToIntFunction<OptionDefinition> number = option -> ShareOptions.number(image, queue.group(), option);
-        String deadLetterTopic = text.apply(GroupOptions.DEAD_LETTER_TOPIC);
+        String group = queue.group();
+        String deadLetterTopic = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         boolean readsDeadLetters = deadLetterTopic.equals(image.topicNames().get(queue.topicId()));
-        String mode = text.apply(GroupOptions.SHARE_BACKOFF_MODE);
-        int backoffMs = mode.equals("off") ? 0 : number.applyAsInt(GroupOptions.SHARE_BACKOFF_MS);
+        String mode = ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MODE);
+        int backoffMs = mode.equals("off") ? 0 : ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MS);
         return new QueueOptions(
-                number.applyAsInt(GroupOptions.SHARE_LOCK_MS),
-                readsDeadLetters ? Integer.MAX_VALUE : number.applyAsInt(GroupOptions.SHARE_DELIVERY_LIMIT),
-                number.applyAsInt(GroupOptions.SHARE_MAX_LOCKS),
-                !readsDeadLetters && text.apply(GroupOptions.SHARE_ORDER).equals("key"),
+                ShareOptions.get(image, group, GroupOptions.SHARE_LOCK_MS),
+                readsDeadLetters
+                        ? Integer.MAX_VALUE
+                        : ShareOptions.get(image, group, GroupOptions.SHARE_DELIVERY_LIMIT),
+                ShareOptions.get(image, group, GroupOptions.SHARE_MAX_LOCKS),
+                !readsDeadLetters
+                        && ShareOptions.get(image, group, GroupOptions.SHARE_ORDER)
+                                .equals("key"),
                 readsDeadLetters
                         || queue.isRedrive()
-                        || text.apply(GroupOptions.SHARE_ISOLATION_LEVEL).equals("read_committed"),
-                Boolean.parseBoolean(text.apply(GroupOptions.SHARE_RENEW_ENABLE)),
+                        || ShareOptions.get(image, group, GroupOptions.SHARE_ISOLATION_LEVEL)
+                                .equals("read_committed"),
+                ShareOptions.get(image, group, GroupOptions.SHARE_RENEW_ENABLE),
                 backoffMs,
                 mode.equals("exponential")
-                        ? Math.max(backoffMs, number.applyAsInt(GroupOptions.SHARE_BACKOFF_MAX_MS))
+                        ? Math.max(backoffMs, ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MAX_MS))
                         : backoffMs,
                 readsDeadLetters ? "" : deadLetterTopic);
     }

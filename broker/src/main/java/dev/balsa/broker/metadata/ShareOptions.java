@@ -1,7 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.common.config.ConfigKey;
 import java.util.Comparator;
 import java.util.Objects;
 
@@ -10,17 +10,13 @@ public final class ShareOptions {
     private ShareOptions() {}
 
     /** @param option one of {@link GroupOptions} */
-    public static String text(MetadataImage image, String group, OptionDefinition option) {
+    public static <T> T get(MetadataImage image, String group, ConfigKey<T> option) {
         String own = image.configs(ConfigScope.group(group)).get(option.name());
-        return own == null ? byDefault(image, option) : own;
-    }
-
-    public static int number(MetadataImage image, String group, OptionDefinition option) {
-        return Integer.parseInt(text(image, group, option));
+        return option.parse(own == null ? byDefault(image, option) : own);
     }
 
     /** If the brokers' files disagree, the largest value applies: one file must not make records drop sooner. */
-    private static String byDefault(MetadataImage image, OptionDefinition option) {
+    private static String byDefault(MetadataImage image, ConfigKey<?> option) {
         String builtIn = Objects.requireNonNull(option.defaultText());
         if (!GroupOptions.SHARE_DEFAULTS.contains(option)) {
             return builtIn;

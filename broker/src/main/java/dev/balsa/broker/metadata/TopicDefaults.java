@@ -2,9 +2,8 @@ package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.config.ValueType;
+import dev.balsa.common.config.ConfigType;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +22,7 @@ import java.util.stream.Collectors;
  * option that removes records, the value that keeps the most applies.
  */
 public final class TopicDefaults {
-    private static final List<TopicOption> DESTRUCTIVE = List.of(
+    private static final List<TopicOption<?>> DESTRUCTIVE = List.of(
             TopicOption.RETENTION_MS,
             TopicOption.RETENTION_BYTES,
             TopicOption.CLEANUP_POLICY,
@@ -36,16 +35,16 @@ public final class TopicDefaults {
     /** @param settings the broker options behind the value, in order of precedence */
     public record Value(String text, List<OptionSetting> settings) {}
 
-    private final Map<TopicOption, Value> values = new EnumMap<>(TopicOption.class);
+    private final Map<TopicOption<?>, Value> values = new LinkedHashMap<>();
     private final List<String> conflicts = new ArrayList<>();
 
     /** @param files by broker id; the first broker decides the options that remove no records */
     private TopicDefaults(MetadataImage image, SequencedMap<Integer, Map<String, String>> files) {
         Map.Entry<Integer, Map<String, String>> first = files.isEmpty() ? Map.entry(-1, Map.of()) : files.firstEntry();
-        for (TopicOption option : TopicOption.values()) {
+        for (TopicOption<?> option : TopicOption.values()) {
             values.put(option, ofBroker(image, first.getKey(), first.getValue(), option));
         }
-        for (TopicOption option : DESTRUCTIVE) {
+        for (TopicOption<?> option : DESTRUCTIVE) {
             Map<String, SortedSet<Integer>> brokersByValue = new TreeMap<>();
             files.forEach((id, file) -> {
                 Value value = ofBroker(image, id, file, option);
@@ -84,7 +83,7 @@ public final class TopicDefaults {
     }
 
     /** Returns the default that one broker's options ask for. */
-    public static Value ofBroker(MetadataImage image, int brokerId, Map<String, String> file, TopicOption option) {
+    public static Value ofBroker(MetadataImage image, int brokerId, Map<String, String> file, TopicOption<?> option) {
         if (option.brokerKey().isEmpty()) {
             return new Value(option.defaultText(), List.of());
         }
@@ -102,10 +101,10 @@ public final class TopicDefaults {
         return new Value(Objects.requireNonNullElse(text, option.defaultText()), List.copyOf(settings));
     }
 
-    private static Value safer(TopicOption option, Value one, Value other) {
+    private static Value safer(TopicOption<?> option, Value one, Value other) {
         if (option == TopicOption.CLEANUP_POLICY) {
-            List<String> common = new ArrayList<>(ValueType.elements(one.text()));
-            common.retainAll(ValueType.elements(other.text()));
+            List<String> common = new ArrayList<>(ConfigType.elements(one.text()));
+            common.retainAll(ConfigType.elements(other.text()));
             return new Value(String.join(",", common), one.settings());
         }
         // A negative value means no limit.
@@ -117,15 +116,15 @@ public final class TopicDefaults {
         return List.copyOf(conflicts);
     }
 
-    public Value get(TopicOption option) {
+    public Value get(TopicOption<?> option) {
         return Objects.requireNonNull(values.get(option));
     }
 
     /** @param configs the topic's validated options, here and below */
-    public String textOf(TopicOption option, Map<String, String> configs) {
+    public String textOf(TopicOption<?> option, Map<String, String> configs) {
         Value byDefault = get(option);
         boolean rollsSooner = option == TopicOption.SEGMENT_MS
-                && isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)
+                && valueOf(TopicOption.REMOTE_STORAGE_ENABLE, configs)
                 && byDefault.settings().getFirst().source() == OptionSetting.Source.DEFAULT;
         String text = option == TopicOption.CLEANUP_POLICY ? cleanupFor(configs, byDefault.text()) : byDefault.text();
         return configs.getOrDefault(option.key(), rollsSooner ? TIERED_SEGMENT_MS : text);
@@ -144,14 +143,8 @@ public final class TopicDefaults {
         return byDefault.contains("delete") ? "delete" : "";
     }
 
-    /** Returns the value of an option that is true or false. */
-    public boolean isEnabled(TopicOption option, Map<String, String> configs) {
-        return Boolean.parseBoolean(textOf(option, configs));
-    }
-
-    /** Returns the value of an option that is a whole number. */
-    public long valueOf(TopicOption option, Map<String, String> configs) {
-        return Long.parseLong(textOf(option, configs));
+    public <T> T valueOf(TopicOption<T> option, Map<String, String> configs) {
+        return option.definition().parse(textOf(option, configs));
     }
 
     public TimestampType timestampType(Map<String, String> configs) {

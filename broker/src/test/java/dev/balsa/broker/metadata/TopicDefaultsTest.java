@@ -25,15 +25,19 @@ class TopicDefaultsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "RETENTION_MS, 1, 5, 5",
-        "RETENTION_MS, -1, 5, -1",
-        "RETENTION_BYTES, 9, -1, -1",
-        "DELETE_RETENTION_MS, 0, 7, 7",
-        "MIN_COMPACTION_LAG_MS, 0, 7, 7",
-        "CLEANUP_POLICY, 'compact,delete', compact, compact",
-        "CLEANUP_POLICY, delete, compact, ''"
+        "retention.ms, 1, 5, 5",
+        "retention.ms, -1, 5, -1",
+        "retention.bytes, 9, -1, -1",
+        "delete.retention.ms, 0, 7, 7",
+        "min.compaction.lag.ms, 0, 7, 7",
+        "cleanup.policy, 'compact,delete', compact, compact",
+        "cleanup.policy, delete, compact, ''"
     })
-    void theValueThatKeepsTheMostApplies(TopicOption option, String own, String other, String applied) {
+    void theValueThatKeepsTheMostApplies(String name, String own, String other, String applied) {
+        TopicOption<?> option = TopicOption.values().stream()
+                .filter(one -> one.key().equals(name))
+                .findFirst()
+                .orElseThrow();
         register(2, Map.of(option.brokerKey(), other));
         TopicDefaults defaults = TopicDefaults.of(image, 1, Map.of(option.brokerKey(), own));
         assertEquals(applied, defaults.get(option).text());

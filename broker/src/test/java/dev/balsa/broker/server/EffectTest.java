@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.config.TopicOption;
+import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,9 +22,9 @@ class EffectTest {
         Set<String> options = new TreeSet<>();
         Stream.of(TopicOption.ALL, GroupOptions.ALL, DynamicOptions.ALL)
                 .flatMap(all -> all.values().stream())
-                .filter(OptionDefinition::hasEffect)
+                .filter(ConfigKey::hasEffect)
                 .forEach(option -> options.add(option.name()));
-        Stream.of(TopicOption.values())
+        TopicOption.values().stream()
                 .filter(option -> !option.brokerKey().equals(option.key()))
                 .forEach(option -> options.remove(option.brokerKey()));
         GroupOptions.ALL.keySet().forEach(name -> options.remove(GroupOptions.BROKER_PREFIX + name));

@@ -5,9 +5,9 @@ import dev.balsa.broker.config.BrokerOptions;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.KafkaOption;
-import dev.balsa.broker.config.OptionDefinition;
-import dev.balsa.broker.config.ValueType;
 import dev.balsa.cli.server.ImportedOption.Outcome;
+import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -107,8 +107,7 @@ final class KafkaConfigImport {
     }
 
     private static ImportedOption unchanged(String name, String value) {
-        OptionDefinition option =
-                KafkaOption.of(name).map(KafkaOption::definition).orElse(BrokerOptions.ALL.get(name));
+        ConfigKey<?> option = KafkaOption.of(name).map(KafkaOption::definition).orElse(BrokerOptions.ALL.get(name));
         if (option == null) {
             return ImportedOption.dropped(name, "Neither Balsa nor Kafka 4.4 has this option.");
         }
@@ -117,7 +116,7 @@ final class KafkaConfigImport {
         } catch (ConfigException e) {
             return ImportedOption.unresolved(
                     name,
-                    option.type().kind() == ValueType.Kind.PASSWORD ? "(not copied)" : value,
+                    option.type().kind() == ConfigType.Kind.PASSWORD ? "(not copied)" : value,
                     e.problems().getFirst().replace(name + ": ", ""));
         }
         if (!option.hasEffect()) {
@@ -130,7 +129,7 @@ final class KafkaConfigImport {
 
     private ImportedOption listeners() {
         String prefix = nodeId() + "@";
-        Optional<String> ownAddress = ValueType.elements(voters()).stream()
+        Optional<String> ownAddress = ConfigType.elements(voters()).stream()
                 .filter(voter -> voter.startsWith(prefix))
                 .map(voter -> voter.substring(prefix.length()))
                 .findFirst();
@@ -145,7 +144,7 @@ final class KafkaConfigImport {
     private String voters() {
         String servers = kafka.getOrDefault(BOOTSTRAP_SERVERS, "");
         String port = servers.substring(servers.lastIndexOf(':') + 1);
-        List<String> listeners = ValueType.elements(kafka.getOrDefault("listeners", ""));
+        List<String> listeners = ConfigType.elements(kafka.getOrDefault("listeners", ""));
         boolean isSelf = kafka.getOrDefault("process.roles", "").contains("controller")
                 && servers.matches("(localhost|127[.0-9]+):[0-9]+")
                 && listeners.stream().anyMatch(listener -> listener.endsWith(":" + port));

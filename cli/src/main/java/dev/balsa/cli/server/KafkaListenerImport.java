@@ -1,6 +1,6 @@
 package dev.balsa.cli.server;
 
-import dev.balsa.broker.config.ValueType;
+import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.net.Endpoint;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -118,7 +118,7 @@ final class KafkaListenerImport {
     }
 
     private List<String> names(String option) {
-        return ValueType.elements(kafka.getOrDefault(option, "").toUpperCase(Locale.ROOT));
+        return ConfigType.elements(kafka.getOrDefault(option, "").toUpperCase(Locale.ROOT));
     }
 
     private static int unusedPort(Map<String, Endpoint> listeners, int from) {
@@ -130,7 +130,7 @@ final class KafkaListenerImport {
 
     private static SequencedMap<String, Endpoint> parse(String listeners) {
         SequencedMap<String, Endpoint> byName = new LinkedHashMap<>();
-        for (String listener : ValueType.elements(listeners)) {
+        for (String listener : ConfigType.elements(listeners)) {
             String[] parts = listener.split("://", 2);
             if (parts.length < 2) {
                 throw new IllegalArgumentException("'" + listener + "' is not NAME://HOST:PORT");

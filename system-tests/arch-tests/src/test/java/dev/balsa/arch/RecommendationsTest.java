@@ -23,8 +23,7 @@ import picocli.CommandLine;
 
 /** Every option, flag and command that an error, log message or help text names exists. */
 class RecommendationsTest {
-    private static final List<String> PRODUCT =
-            List.of("common", "raft", "log-store", "client", "broker", "cli");
+    private static final List<String> PRODUCT = List.of("common", "raft", "log-store", "client", "broker", "cli");
 
     /** Skips comments and character literals, whose quotes would otherwise start a string. */
     private static final Pattern TOKEN = Pattern.compile(
@@ -57,7 +56,7 @@ class RecommendationsTest {
             .collect(Collectors.toSet());
 
     private final Set<String> topicOptions =
-            Arrays.stream(TopicOption.values()).map(TopicOption::key).collect(Collectors.toSet());
+            TopicOption.values().stream().map(TopicOption::key).collect(Collectors.toSet());
     private final Set<String> options = Stream.concat(
                     Stream.of(
                                     topicOptions,

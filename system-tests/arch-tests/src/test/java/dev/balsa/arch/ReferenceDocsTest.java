@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.KafkaOption;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.http.metrics.Metric;
 import dev.balsa.broker.limit.HeapAccount;
@@ -59,10 +58,7 @@ class ReferenceDocsTest {
 
     @Test
     void topicOptionsAreCurrent() throws IOException {
-        check(
-                CONFIGURATION,
-                "topic",
-                definitions(Stream.of(TopicOption.values()).map(TopicOption::definition)));
+        check(CONFIGURATION, "topic", definitions(TopicOption.values().stream().map(TopicOption::definition)));
         check(CONFIGURATION, "group", definitions(GroupOptions.ALL.values().stream()));
     }
 
@@ -71,7 +67,7 @@ class ReferenceDocsTest {
         Map<String, String> byDoc = KafkaOption.ALL.values().stream()
                 .map(KafkaOption::definition)
                 .collect(Collectors.groupingBy(
-                        OptionDefinition::doc,
+                        ConfigKey::doc,
                         LinkedHashMap::new,
                         Collectors.mapping(option -> code(option.name()), Collectors.joining(", "))));
         StringBuilder table = new StringBuilder(header("In Balsa", "Options"));
@@ -79,7 +75,7 @@ class ReferenceDocsTest {
         check(CONFIGURATION, "kafka", table);
     }
 
-    private static String definitions(Stream<OptionDefinition> options) {
+    private static String definitions(Stream<ConfigKey<?>> options) {
         return options.map(option -> row(
                         code(option.name()),
                         option.defaultText() == null || option.defaultText().isEmpty()

@@ -10,7 +10,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.BrokerOptions;
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.controller.ConfigChange;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
@@ -27,6 +26,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterConfigsRequest;
 import dev.balsa.proto.v1.AlterConfigsResponse;
@@ -174,7 +174,7 @@ public final class ConfigApi {
             }
         }
         // Short locks and a low delivery limit would send all records to where the caller can read them.
-        String current = ShareOptions.text(image, group, GroupOptions.DEAD_LETTER_TOPIC);
+        String current = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         if (!current.isEmpty() && access.allows(AclOperation.READ, Resource.topic(current))) {
             requireSources(access, image, group, current);
         }
@@ -210,7 +210,7 @@ public final class ConfigApi {
                 throw Failures.invalid(name + " cannot be changed at run time; " + BrokerOptions.remedyFor(name))
                         .toException();
             }
-            OptionDefinition option = DynamicOptions.ALL.get(name);
+            ConfigKey<?> option = DynamicOptions.ALL.get(name);
             if (option != null
                     && option.hasEffect()
                     && (name.startsWith(GroupOptions.BROKER_PREFIX) || DynamicOptions.OF_BACKUPS.contains(name))
@@ -219,7 +219,7 @@ public final class ConfigApi {
                         .toException();
             }
         }
-        OptionDefinition session = GroupOptions.SESSION_TIMEOUT_MS;
+        ConfigKey<?> session = GroupOptions.SESSION_TIMEOUT_MS;
         int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
         int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
         if (change.operation() == ConfigChange.Operation.SET

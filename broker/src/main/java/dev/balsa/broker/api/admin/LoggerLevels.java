@@ -4,11 +4,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.config.ValueType;
 import dev.balsa.broker.controller.ConfigChange;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.OptionEntry;
 import dev.balsa.proto.v1.OptionSource;
@@ -39,7 +39,7 @@ final class LoggerLevels {
                                         ? "FATAL"
                                         : logger.getEffectiveLevel().toString())
                         .setSource(OptionSource.OPTION_SOURCE_LOGGER)
-                        .setType(ValueType.Kind.STRING.name())
+                        .setType(ConfigType.Kind.STRING.name())
                         .build()));
         return entries;
     }

@@ -7,7 +7,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.BrokerOptions;
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -39,7 +38,7 @@ final class OptionDescriptions {
     /** The description of a topic that sets nothing. */
     private record Unset(TopicDefaults defaults, List<OptionEntry> entries) {}
 
-    private static final List<TopicOption> TOPIC_OPTIONS = Stream.of(TopicOption.values())
+    private static final List<TopicOption<?>> TOPIC_OPTIONS = TopicOption.values().stream()
             .sorted(Comparator.comparing(TopicOption::key))
             .toList();
 
@@ -69,7 +68,7 @@ final class OptionDescriptions {
         }
         List<OptionEntry> entries = new ArrayList<>(shared.entries());
         for (int i = 0; i < entries.size(); i++) {
-            TopicOption option = TOPIC_OPTIONS.get(i);
+            TopicOption<?> option = TOPIC_OPTIONS.get(i);
             if (topic.configs().containsKey(option.key())
                     || !defaults.textOf(option, topic.configs()).equals(defaults.textOf(option, Map.of()))) {
                 entries.set(i, topicEntry(option, topic.configs(), replicas, defaults));
@@ -79,7 +78,7 @@ final class OptionDescriptions {
     }
 
     private static OptionEntry topicEntry(
-            TopicOption option, Map<String, String> configs, int replicas, TopicDefaults defaults) {
+            TopicOption<?> option, Map<String, String> configs, int replicas, TopicDefaults defaults) {
         OptionEntry.Builder entry = entry(
                 option.definition(),
                 Stream.concat(
@@ -94,7 +93,7 @@ final class OptionDescriptions {
     List<OptionEntry> group(MetadataImage image, ConfigScope group) {
         return GroupOptions.ALL.values().stream()
                 .map(option -> {
-                    OptionDefinition byDefault =
+                    ConfigKey<?> byDefault =
                             BrokerOptions.ALL.getOrDefault(GroupOptions.BROKER_PREFIX + option.name(), option);
                     OptionEntry.Builder entry = entry(
                             option,
@@ -103,7 +102,7 @@ final class OptionDescriptions {
                                     settings(image, brokerId, byDefault)));
                     if (GroupOptions.SHARE_DEFAULTS.contains(option)) {
                         // Another broker's file may decide.
-                        entry.setValue(ShareOptions.text(image, group.name(), option));
+                        entry.setValue(String.valueOf(ShareOptions.get(image, group.name(), option)));
                     }
                     return entry.build();
                 })
@@ -123,8 +122,8 @@ final class OptionDescriptions {
         BrokerOptions.ALL.forEach((name, option) -> entries.put(
                 name,
                 entry(option, settings(image, brokerId, option)).setReadOnly(!DynamicOptions.ALL.containsKey(name))));
-        for (TopicOption option : TopicOption.values()) {
-            OptionDefinition definition = DynamicOptions.ALL.get(option.brokerKey());
+        for (TopicOption<?> option : TopicOption.values()) {
+            ConfigKey<?> definition = DynamicOptions.ALL.get(option.brokerKey());
             if (definition != null) {
                 TopicDefaults.Value value = TopicDefaults.ofBroker(image, brokerId, file, option);
                 entries.put(
@@ -184,7 +183,7 @@ final class OptionDescriptions {
                 : "SSL";
     }
 
-    private Stream<OptionSetting> settings(MetadataImage image, int id, OptionDefinition option) {
+    private Stream<OptionSetting> settings(MetadataImage image, int id, ConfigKey<?> option) {
         return Stream.concat(
                 OptionSetting.ofBroker(image, id, file, option.name()),
                 Stream.ofNullable(option.defaultText())
@@ -192,7 +191,7 @@ final class OptionDescriptions {
     }
 
     /** The first setting gives the value and the source. */
-    private static OptionEntry.Builder entry(OptionDefinition option, Stream<OptionSetting> settings) {
+    private static OptionEntry.Builder entry(ConfigKey<?> option, Stream<OptionSetting> settings) {
         OptionEntry.Builder entry = OptionEntry.newBuilder()
                 .setName(option.name())
                 .setType(option.type().kind().name())

@@ -101,8 +101,8 @@ public final class ShareGroupApi {
                     memberId,
                     memberEpoch,
                     subscription,
-                    ShareOptions.number(image, group, GroupOptions.SHARE_SESSION_TIMEOUT_MS),
-                    ShareOptions.number(image, group, GroupOptions.SHARE_HEARTBEAT_INTERVAL_MS),
+                    ShareOptions.get(image, group, GroupOptions.SHARE_SESSION_TIMEOUT_MS),
+                    ShareOptions.get(image, group, GroupOptions.SHARE_HEARTBEAT_INTERVAL_MS),
                     context.clientId(),
                     context.clientHost(),
                     context.principal().name());

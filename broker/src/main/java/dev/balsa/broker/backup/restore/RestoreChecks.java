@@ -164,7 +164,7 @@ final class RestoreChecks {
     }
 
     private static boolean expires(RestoreRequest.Topic topic, long ageMs) {
-        TopicOption retention = TopicOption.RETENTION_MS;
+        TopicOption<?> retention = TopicOption.RETENTION_MS;
         long retentionMs = retention
                 .definition()
                 .type()

@@ -53,8 +53,8 @@ public record ProducePolicy(
         TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
         Map<String, String> configs = topic == null ? Map.of() : topic.configs();
         return new ProducePolicy(
-                (int) defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
-                (int) defaults.valueOf(TopicOption.MAX_DECOMPRESSED_MESSAGE_BYTES, configs),
+                defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
+                defaults.valueOf(TopicOption.MAX_DECOMPRESSED_MESSAGE_BYTES, configs),
                 assignment == null
                         ? BatchLimit.ofTopic(BatchLimit.MIN_BROKER_BYTES)
                         : replicaLimits.apply(image, assignment.partition()),
@@ -75,9 +75,9 @@ public record ProducePolicy(
                         ? CompressionType.NONE
                         : CompressionType.valueOf(codec.toUpperCase(Locale.ROOT)),
                 new CompressionLevels(
-                        (int) defaults.valueOf(TopicOption.COMPRESSION_GZIP_LEVEL, configs),
-                        (int) defaults.valueOf(TopicOption.COMPRESSION_LZ4_LEVEL, configs),
-                        (int) defaults.valueOf(TopicOption.COMPRESSION_ZSTD_LEVEL, configs)));
+                        defaults.valueOf(TopicOption.COMPRESSION_GZIP_LEVEL, configs),
+                        defaults.valueOf(TopicOption.COMPRESSION_LZ4_LEVEL, configs),
+                        defaults.valueOf(TopicOption.COMPRESSION_ZSTD_LEVEL, configs)));
     }
 
     public BatchLimit batchLimit() {

@@ -68,12 +68,12 @@ public final class TopicPolicies {
     }
 
     private static TieringPolicy tiering(Map<String, String> configs, TopicDefaults defaults) {
-        if (!defaults.isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)) {
-            return defaults.isEnabled(TopicOption.REMOTE_LOG_DELETE_ON_DISABLE, configs)
+        if (!defaults.valueOf(TopicOption.REMOTE_STORAGE_ENABLE, configs)) {
+            return defaults.valueOf(TopicOption.REMOTE_LOG_DELETE_ON_DISABLE, configs)
                     ? new TieringPolicy(TieringPolicy.Mode.DELETE)
                     : TieringPolicy.OFF;
         }
-        if (defaults.isEnabled(TopicOption.REMOTE_LOG_COPY_DISABLE, configs)) {
+        if (defaults.valueOf(TopicOption.REMOTE_LOG_COPY_DISABLE, configs)) {
             return new TieringPolicy(TieringPolicy.Mode.READ_ONLY);
         }
         // With -2, the total retention deletes both copies at once.
@@ -97,6 +97,6 @@ public final class TopicPolicies {
                 minLagMs,
                 // One lag may come from the topic and the other from the brokers.
                 Math.max(minLagMs, defaults.valueOf(TopicOption.MAX_COMPACTION_LAG_MS, configs)),
-                Double.parseDouble(defaults.textOf(TopicOption.MIN_CLEANABLE_DIRTY_RATIO, configs)));
+                defaults.valueOf(TopicOption.MIN_CLEANABLE_DIRTY_RATIO, configs));
     }
 }

@@ -193,8 +193,7 @@ final class Acknowledgements {
     }
 
     private boolean allowsRenew() {
-        return Boolean.parseBoolean(
-                ShareOptions.text(shared.metadata().image(), request.getGroup(), GroupOptions.SHARE_RENEW_ENABLE));
+        return ShareOptions.get(shared.metadata().image(), request.getGroup(), GroupOptions.SHARE_RENEW_ENABLE);
     }
 
     private CompletableFuture<?> forward(int leaderId, List<Item> items) {

@@ -25,7 +25,7 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     RequestContext authorize(DeadLetterWriter.Origin origin, String target) throws FailureException {
         MetadataImage image = metadata.image();
         // The rights of one topic's owner say nothing about the previous topic.
-        if (!ShareOptions.text(image, origin.group(), GroupOptions.DEAD_LETTER_TOPIC)
+        if (!ShareOptions.get(image, origin.group(), GroupOptions.DEAD_LETTER_TOPIC)
                 .equals(target)) {
             throw Failures.noLeader("the group's dead-letter topic is being changed")
                     .toException();

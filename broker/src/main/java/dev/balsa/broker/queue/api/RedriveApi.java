@@ -86,7 +86,7 @@ public final class RedriveApi {
                             "group " + TopicName.quoted(group) + " has no queue; list the existing queues")
                     .toException();
         }
-        String topic = ShareOptions.text(image, group, GroupOptions.DEAD_LETTER_TOPIC);
+        String topic = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         if (topic.isEmpty()) {
             throw Failures.invalid("group " + TopicName.quoted(group) + " has no dead-letter topic; set its option "
                             + GroupOptions.DEAD_LETTER_TOPIC.name())

@@ -500,7 +500,7 @@ final class ShareFetch {
             }
         }
         if (lockMs == 0) {
-            lockMs = ShareOptions.number(dependencies.metadata().image(), request.group(), GroupOptions.SHARE_LOCK_MS);
+            lockMs = ShareOptions.get(dependencies.metadata().image(), request.group(), GroupOptions.SHARE_LOCK_MS);
         }
         cleanUp();
         response.complete(new ShareFetchApi.Response(outcomes, lockMs));

@@ -30,11 +30,11 @@ public record StartOffsets(
         String policy = switch (start) {
             case QUEUE_START_EARLIEST -> "earliest";
             case QUEUE_START_LATEST -> "latest";
-            default -> ShareOptions.text(image, group, GroupOptions.SHARE_AUTO_OFFSET_RESET);
+            default -> ShareOptions.get(image, group, GroupOptions.SHARE_AUTO_OFFSET_RESET);
         };
         // A redrive would never see the dead letters before the start.
         boolean isRedrive =
-                ShareOptions.text(image, group, GroupOptions.DEAD_LETTER_TOPIC).equals(topic.name());
+                ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC).equals(topic.name());
         ResetQueueRequest.Builder target = ResetQueueRequest.newBuilder();
         switch (isRedrive ? "earliest" : policy) {
             case "earliest" -> target.setEarliest(true);

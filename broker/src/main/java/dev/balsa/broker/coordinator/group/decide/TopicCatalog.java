@@ -1,12 +1,12 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.common.config.ConfigKey;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
@@ -54,7 +54,7 @@ public interface TopicCatalog {
     }
 
     /** Returns the run-time value of a group's numeric option, or else that of all brokers. */
-    default OptionalInt groupOption(String group, OptionDefinition option) {
+    default OptionalInt groupOption(String group, ConfigKey<?> option) {
         return OptionalInt.empty();
     }
 }

@@ -1,7 +1,6 @@
 package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
@@ -16,6 +15,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.common.config.ConfigKey;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
@@ -145,7 +145,7 @@ public final class KnownTopics implements MetadataListener {
         }
 
         @Override
-        public OptionalInt groupOption(String group, OptionDefinition option) {
+        public OptionalInt groupOption(String group, ConfigKey<?> option) {
             String own = image.configs(ConfigScope.group(group)).get(option.name());
             String text = own == null
                     ? image.configs(ConfigScope.CLUSTER).get(GroupOptions.BROKER_PREFIX + option.name())
