@@ -16,6 +16,8 @@
     <module>common</module>
     <module>raft</module>
     <module>log-store/log-io</module>
+    <module>broker/state-store</module>
+    <module>chaos-tests/mutant-compiler</module>
     <module>chaos-tests/test-support</module>
     <module>chaos-tests/raft-simulator</module>
     <module>log-store</module>
@@ -25,6 +27,7 @@
     <module>broker/kafka</module>
     <module>log-store/s3</module>
     <module>cli</module>
+    <module>test-kit/server</module>
     <module>system-tests/arch-tests</module>
     <module>chaos-tests</module>
     <module>test-kit/junit</module>
@@ -139,12 +142,22 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
+        <artifactId>balsa-mutant-compiler</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
         <artifactId>balsa-raft-simulator</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-log-store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-state-store</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -175,6 +188,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-test-kit-server</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -502,6 +520,26 @@
               </binaryMavenPlugin>
             </binaryMavenPlugins>
           </configuration>
+        </plugin>
+
+        <!-- Generates Java from the templates of HTML reports, so the distribution needs no template compiler. -->
+        <plugin>
+          <groupId>gg.jte</groupId>
+          <artifactId>jte-maven-plugin</artifactId>
+          <version>${jte.version}</version>
+          <configuration>
+            <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
+            <contentType>Html</contentType>
+            <trimControlStructures>true</trimControlStructures>
+          </configuration>
+          <executions>
+            <execution>
+              <phase>generate-sources</phase>
+              <goals>
+                <goal>generate</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
 
         <!-- The formatter parses with the JVM that runs Maven, so its goals need JAVA_HOME to be a JDK 25. -->

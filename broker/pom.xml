@@ -36,12 +36,12 @@
       <artifactId>balsa-log-store</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-state-store</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -38,6 +38,11 @@
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-raft-simulator</artifactId>
     </dependency>
+    <!-- Only so that the help and the shell completion list the commands of the test kit. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-test-kit-server</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
@@ -63,6 +68,11 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-mutant-compiler</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -81,24 +91,9 @@
 
   <build>
     <plugins>
-      <!-- Generates Java from the report's templates, so the distribution needs no template compiler. -->
       <plugin>
         <groupId>gg.jte</groupId>
         <artifactId>jte-maven-plugin</artifactId>
-        <version>${jte.version}</version>
-        <configuration>
-          <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
-          <contentType>Html</contentType>
-          <trimControlStructures>true</trimControlStructures>
-        </configuration>
-        <executions>
-          <execution>
-            <phase>generate-sources</phase>
-            <goals>
-              <goal>generate</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <!-- For system-tests. -->
       <plugin>

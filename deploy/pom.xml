@@ -40,6 +40,10 @@
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-chaos-tests</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-test-kit-server</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -12,12 +12,18 @@
   </parent>
 
   <artifactId>balsa-test-support</artifactId>
-  <name>Balsa test-support: simulated power cuts, mutants and other aids for tests</name>
+  <name>Balsa test-support: simulated power cuts, in-memory stores and other aids for tests</name>
 
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-log-io</artifactId>
+    </dependency>
+    <!-- For MemoryStateStore, whose users depend on the broker anyway. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-state-store</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

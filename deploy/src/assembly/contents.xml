@@ -40,11 +40,12 @@
         <exclude>dev.balsa:balsa-chaos-tests</exclude>
         <exclude>dev.balsa:balsa-raft-simulator</exclude>
         <exclude>dev.balsa:balsa-test-support</exclude>
+        <exclude>dev.balsa:balsa-test-kit-server</exclude>
         <exclude>com.carrotsearch:hppc</exclude>
         <exclude>gg.jte:*</exclude>
       </excludes>
     </dependencySet>
-    <!-- The simulators and the fault harness: exactly the jars excluded above. -->
+    <!-- The simulators, the fault harness and the test kit: exactly the jars excluded above. -->
     <dependencySet>
       <outputDirectory>lib/tools</outputDirectory>
       <scope>runtime</scope>
@@ -55,6 +56,7 @@
         <include>dev.balsa:balsa-chaos-tests</include>
         <include>dev.balsa:balsa-raft-simulator</include>
         <include>dev.balsa:balsa-test-support</include>
+        <include>dev.balsa:balsa-test-kit-server</include>
         <include>com.carrotsearch:hppc</include>
         <include>gg.jte:*</include>
       </includes>

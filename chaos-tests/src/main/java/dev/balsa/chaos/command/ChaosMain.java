@@ -2,6 +2,8 @@ package dev.balsa.chaos.command;
 
 import dev.balsa.cli.Balsa;
 import dev.balsa.cli.CommonOptions;
+import dev.balsa.testkit.command.TestClusterCommand;
+import dev.balsa.testkit.command.TestCommand;
 import java.util.List;
 import picocli.CommandLine;
 

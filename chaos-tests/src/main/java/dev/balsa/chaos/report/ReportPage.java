@@ -42,8 +42,7 @@ public final class ReportPage {
         return page.toString();
     }
 
-    /** Returns the style sheet, which other pages share. */
-    public static String css() {
+    private static String css() {
         try (InputStream in = Objects.requireNonNull(ReportPage.class.getResourceAsStream("report.css"))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {

@@ -21,7 +21,7 @@ class BannedCallsTest {
             Path.of("client/conformance/drivers/java/Driver.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/process/BrokerMain.java"),
             Path.of("chaos-tests/src/main/java/dev/balsa/chaos/cluster/ClassArchive.java"),
-            Path.of("chaos-tests/src/main/java/dev/balsa/chaos/command/TestKitMain.java"),
+            Path.of("test-kit/server/src/main/java/dev/balsa/testkit/command/TestKitMain.java"),
             Path.of("chaos-tests/src/main/java/dev/balsa/chaos/command/ChaosMain.java"));
 
     @Test

@@ -31,7 +31,7 @@ class ModuleDependencyTest {
     /** Most of these classes are in lib/tools, which is not on the class path of a broker. */
     @Test
     void productionCodeDoesNotDependOnTestTools() {
-        String tools = "dev[.]balsa[.](simulation[.]|mutation[.]|log[.]crash[.]|.*[.]MemoryStateStore).*";
+        String tools = "dev[.]balsa[.](simulation|mutation|testing|log[.]crash)[.].*";
         noClasses()
                 .that()
                 .haveNameNotMatching(tools)

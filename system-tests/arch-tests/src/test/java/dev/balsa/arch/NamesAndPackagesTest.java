@@ -27,7 +27,7 @@ class NamesAndPackagesTest {
         assertEquals(
                 List.of(),
                 SourceTree.java().stream()
-                        .filter(source -> source.isUnder("broker/src/main"))
+                        .filter(source -> source.isUnder("broker/src/main") || source.isUnder("broker/state-store"))
                         .map(SourceTree.Source::name)
                         .filter(name -> !name.equals(PACKAGE_INFO) && !seen.add(name))
                         .toList());

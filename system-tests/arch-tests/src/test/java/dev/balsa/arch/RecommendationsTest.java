@@ -42,6 +42,10 @@ class RecommendationsTest {
     /** A key of the data directory's identity file, not an option. */
     private static final String DIRECTORY_ID = "directory.id";
 
+    /** Names that only look like options: the prefix of the S3 options, and Kafka's feature flags. */
+    private static final Set<String> NOT_OPTIONS =
+            Set.of("object.store.s3", "transaction.version", "group.version", "share.version", "metadata.version");
+
     private final List<SourceTree.Source> sources = SourceTree.java().stream()
             .filter(source -> source.path().toString().contains("src/main/java"))
             .toList();
@@ -50,7 +54,7 @@ class RecommendationsTest {
 
     /** The test tools are not on the class path, so their names come from their sources. */
     private final Set<String> toolWords = sources.stream()
-            .filter(source -> source.isUnder("chaos-tests"))
+            .filter(source -> source.isUnder("chaos-tests") || source.isUnder("test-kit/server"))
             .flatMap(source -> groups(Pattern.compile("\\bname = \"([a-z0-9 -]+)\""), text(source)))
             .flatMap(name -> Arrays.stream(name.split(" ")))
             .collect(Collectors.toSet());
@@ -138,6 +142,7 @@ class RecommendationsTest {
         List<String> words = List.of(name.split("\\."));
         return !FILE_NAME.matcher(name).matches()
                 && !name.startsWith("java.")
+                && !NOT_OPTIONS.contains(name)
                 && options.stream()
                         .flatMap(option -> Arrays.stream(option.split("\\.")))
                         .anyMatch(words::contains);

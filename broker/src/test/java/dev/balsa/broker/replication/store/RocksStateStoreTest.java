@@ -12,6 +12,7 @@ import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.log.io.NioFileIo;
+import dev.balsa.testing.MemoryStateStore;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

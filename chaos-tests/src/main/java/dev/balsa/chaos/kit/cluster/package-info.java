@@ -1,5 +1,0 @@
-/** The brokers of a test cluster: their files, ports and processes, and the test kit's own client for them. */
-@NullMarked
-package dev.balsa.chaos.kit.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The faults of the test kit: rules that match requests, and faults of brokers and groups by intent. */
-@NullMarked
-package dev.balsa.chaos.kit.fault;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The arguments and errors of the test kit's control API, which {@code docs/reference/test-cluster.md} describes. */
-@NullMarked
-package dev.balsa.chaos.kit.json;
-
-import org.jspecify.annotations.NullMarked;

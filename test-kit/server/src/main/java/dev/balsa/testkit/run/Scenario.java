@@ -1,0 +1,138 @@
+package dev.balsa.testkit.run;
+
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.testkit.fault.Rule;
+import dev.balsa.testkit.json.Arguments;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The faults of {@code balsa test}. Each strikes at a request of the program, so it never misses a short run. */
+public enum Scenario {
+    LOSE_PRODUCE_REQUEST(Operation.PRODUCE, "a write is lost before it takes effect", "lose_request"),
+    LOSE_PRODUCE_RESPONSE(Operation.PRODUCE, "a write takes effect and its response is lost", "lose_response"),
+    PRODUCE_TIMEOUT(
+            Operation.PRODUCE,
+            "a write takes effect and times out",
+            "error",
+            "error",
+            "REQUEST_TIMED_OUT",
+            "applied",
+            true),
+    PRODUCE_REJECTED(
+            Operation.PRODUCE,
+            "a write is rejected for good, which the program must handle or report",
+            "error",
+            "error",
+            "POLICY_VIOLATION"),
+    LOSE_UNREPLICATED(
+            Operation.PRODUCE, "the leader is replaced before it has replicated a write", "lose_unreplicated"),
+    KILL_LEADER(null, "a leader is killed before it responds", "kill_broker", "applied", true),
+    PAUSE_LEADER(null, "a leader freezes for 4 s"),
+    MOVE_LEADER(null, "leadership moves to another broker"),
+    UNAVAILABLE(null, "a topic has no leader for 5 s"),
+    ROLLING_RESTART(null, "all brokers restart in turn"),
+    LOSE_FETCH_RESPONSE(Operation.FETCH, "fetched records are lost on their way", "lose_response"),
+    LOSE_COMMIT_REQUEST(Operation.COMMIT, "an offset commit is lost before it takes effect", "lose_request"),
+    LOSE_COMMIT_RESPONSE(Operation.COMMIT, "an offset commit takes effect and its response is lost", "lose_response"),
+    KILL_COORDINATOR(
+            Operation.COMMIT, "a group's coordinator is killed before it responds", "kill_broker", "applied", true),
+    MOVE_COORDINATOR(Operation.COMMIT, "a group's coordinator moves to another broker"),
+    REBALANCE(Operation.FETCH, "all members of the groups must revoke their partitions"),
+    EXPIRE_SESSION(Operation.FETCH, "the sessions of all members expire"),
+    LOSE_END_TRANSACTION_RESPONSE(
+            Operation.END_TRANSACTION, "a transaction ends and the response is lost", "lose_response"),
+    ABORT_TRANSACTION(Operation.END_TRANSACTION, "a transaction times out just before its commit"),
+    CRASH_BEFORE_COMMIT(Operation.COMMIT, "the program is killed as it commits, and run again (needs --crash)"),
+    CRASH_AFTER_COMMIT(Operation.COMMIT, "the program is killed once it has committed, and run again (needs --crash)"),
+    LOSE_RECEIVE_RESPONSE(Operation.RECEIVE, "records of a queue are locked, and lost on their way", "lose_response"),
+    LOSE_ACKNOWLEDGE_REQUEST(
+            Operation.ACKNOWLEDGE, "an acknowledgement is lost before it takes effect", "lose_request"),
+    LOSE_ACKNOWLEDGE_RESPONSE(
+            Operation.ACKNOWLEDGE, "an acknowledgement takes effect and its response is lost", "lose_response"),
+    KILL_QUEUE_BROKER(Operation.ACKNOWLEDGE, "a broker is killed as it receives an acknowledgement", "kill_broker"),
+    MOVE_QUEUE_LEADER(Operation.ACKNOWLEDGE, "leadership moves while records of a queue are locked"),
+    CRASH_BEFORE_ACKNOWLEDGE(
+            Operation.ACKNOWLEDGE, "the program is killed as it acknowledges, and run again (needs --crash)"),
+    CRASH_AFTER_ACKNOWLEDGE(
+            Operation.ACKNOWLEDGE, "the program is killed once it has acknowledged, and run again (needs --crash)");
+
+    private final @Nullable Operation operation;
+    private final String description;
+
+    @SuppressWarnings("ImmutableEnumChecker") // An unmodifiable list of strings and booleans.
+    private final List<Object> effect;
+
+    /**
+     * @param operation null for the first of produce, fetch and acknowledge that the program sends
+     * @param effect the rule's "do" and its further fields; none for a fault that strikes while a request is held
+     */
+    Scenario(@Nullable Operation operation, String description, Object... effect) {
+        this.operation = operation;
+        this.description = description;
+        this.effect = List.of(effect);
+    }
+
+    /** The name on the command line. */
+    public String label() {
+        return Arguments.nameOf(this).replace('_', '-');
+    }
+
+    public String description() {
+        return description;
+    }
+
+    boolean crashesProgram() {
+        return this == CRASH_BEFORE_COMMIT || this == CRASH_BEFORE_ACKNOWLEDGE || crashesAfterEffect();
+    }
+
+    private boolean crashesAfterEffect() {
+        return this == CRASH_AFTER_COMMIT || this == CRASH_AFTER_ACKNOWLEDGE;
+    }
+
+    /** Whether another replica must take over a partition. */
+    boolean needsReplicas() {
+        return this == LOSE_UNREPLICATED
+                || this == KILL_LEADER
+                || this == MOVE_LEADER
+                || this == KILL_COORDINATOR
+                || this == KILL_QUEUE_BROKER
+                || this == MOVE_QUEUE_LEADER;
+    }
+
+    boolean holds() {
+        return effect.isEmpty();
+    }
+
+    /** The operation at which it strikes, given how many of each a run without faults has. */
+    Operation operation(Map<Operation, Integer> counts) {
+        return operation != null
+                ? operation
+                : Stream.of(Operation.PRODUCE, Operation.FETCH, Operation.ACKNOWLEDGE)
+                        .filter(each -> counts.getOrDefault(each, 0) > 0)
+                        .findFirst()
+                        .orElse(Operation.FETCH);
+    }
+
+    boolean appliesTo(Map<Operation, Integer> counts) {
+        boolean needsMembers = this == REBALANCE || this == EXPIRE_SESSION;
+        return counts.getOrDefault(operation(counts), 0) > 0
+                && (!needsMembers || counts.getOrDefault(Operation.JOIN, 0) > 0);
+    }
+
+    Rule rule(Operation on, int skip) {
+        List<Object> fields = new ArrayList<>(List.of("on", Arguments.nameOf(on), "skip", skip, "do"));
+        // Most fetches are empty, and only a response shows which are not.
+        fields.addAll(holds() ? List.of("hold", "applied", on == Operation.FETCH || crashesAfterEffect()) : effect);
+        return Rule.parse(Arguments.of(fields.toArray()));
+    }
+
+    /** The number of requests to spare first. It depends on nothing but the seed, and is mostly small. */
+    int skip(long seed) {
+        SplittableRandom random = new SplittableRandom(seed * 1_000_003 + name().hashCode());
+        return random.nextInt(1 << random.nextInt(6));
+    }
+}

@@ -1,0 +1,223 @@
+package dev.balsa.testkit.verdict;
+
+import dev.balsa.proto.v1.Queue;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.testkit.cluster.Topics;
+import dev.balsa.testkit.json.Arguments;
+import dev.balsa.testkit.json.ControlException;
+import dev.balsa.testkit.verdict.Claims.Name;
+import dev.balsa.testkit.verdict.Consumption.Commit;
+import dev.balsa.testkit.verdict.Consumption.GroupPartition;
+import dev.balsa.testkit.verdict.Finding.Kind;
+import dev.balsa.testkit.verdict.Findings.Details;
+import dev.balsa.testkit.verdict.TopicLog.Stored;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** Compares what a group has committed or finished with the records that its application has processed. */
+final class CommitChecker {
+    /** Why a record may have been processed twice. */
+    enum Repetition {
+        /** A crash or a failed commit explains it, as at-least-once delivery allows. */
+        ALLOWED,
+        /** Partitions only changed hands between live members, which could have committed first. */
+        AFTER_REBALANCE,
+        /** The test has declared that nothing excuses it. */
+        FORBIDDEN
+    }
+
+    private final Evidence.Snapshot evidence;
+    private final String group;
+    private final List<TopicLog> logs;
+    private final Findings findings;
+    private final Map<Name, Integer> processed = new HashMap<>();
+    private final Map<Name, Integer> visible = new HashMap<>();
+    /** The names that were processed more often than they are visible, which only an aborted record explains. */
+    private final Set<Name> aborted = new HashSet<>();
+
+    /** @param logs the topics that the group has read */
+    CommitChecker(Evidence.Snapshot evidence, String group, List<TopicLog> logs, List<Name> names, Findings findings) {
+        this.evidence = evidence;
+        this.group = group;
+        this.logs = logs;
+        this.findings = findings;
+        names.forEach(name -> processed.merge(name, 1, Integer::sum));
+        boolean isAnyKnown = false;
+        for (TopicLog log : logs) {
+            for (Stored record : log.records().toList()) {
+                for (Name name : names(log, record)) {
+                    isAnyKnown |= processed.containsKey(name);
+                    visible.merge(name, record.isVisible() ? 1 : 0, Integer::sum);
+                }
+            }
+        }
+        boolean hasDeletedTopic = evidence.consumption().lastReaders.keySet().stream()
+                .anyMatch(key -> key.group().equals(group)
+                        && logs.stream().noneMatch(log -> log.name().equals(key.topic())));
+        if (!names.isEmpty() && !isAnyKnown && !hasDeletedTopic && logs.stream().noneMatch(TopicLog::isPruned)) {
+            throw ControlException.invalid(
+                    "no entry of \"processed\" is the key, the value or the position of a record that group "
+                            + Arguments.quoted(group) + " has read from "
+                            + logs.stream().map(TopicLog::name).toList()
+                            + "; pass whole keys or values, or objects with topic, partition and offset");
+        }
+    }
+
+    private static List<Name> names(TopicLog log, Stored record) {
+        return Stream.<Name>of(
+                        new Claims.Position(log.name(), record.partition(), record.offset()),
+                        new Claims.Text(record.content().key()),
+                        new Claims.Text(record.content().value()))
+                .distinct()
+                .toList();
+    }
+
+    void check(Map<TopicPartition, Long> committed, Repetition repetition) {
+        compare(repetition, "isolation.level", (log, record) -> {
+            long offset = committed.getOrDefault(Topics.target(log.name(), record.partition()), 0L);
+            if (record.offset() < offset) {
+                reportSkipped(log, record, offset);
+            }
+        });
+    }
+
+    void checkQueues(List<Queue> queues, Repetition repetition) {
+        Map<TopicPartition, Long> starts = new HashMap<>();
+        // With a dead-letter topic, a record that is finished without being accepted is not lost.
+        queues.stream()
+                .filter(queue -> queue.getDeadLetterTopic().isEmpty())
+                .forEach(queue -> queue.getPartitionsList()
+                        .forEach(each -> starts.put(
+                                Topics.target(queue.getTopic(), each.getPartition()), each.getStartOffset())));
+        compare(repetition, "the group option share.isolation.level", (log, record) -> {
+            Optional<Commit> accept = evidence.consumption().acceptance(key(log, record), record.offset());
+            if (accept.isPresent()
+                    || record.offset() < starts.getOrDefault(Topics.target(log.name(), record.partition()), 0L)) {
+                reportFinished(log, record, accept);
+            }
+        });
+    }
+
+    private void compare(Repetition repetition, String isolationOption, BiConsumer<TopicLog, Stored> onUnprocessed) {
+        for (TopicLog log : logs) {
+            boolean isReadOnce = evidence.consumption().replays.stream()
+                    .noneMatch(replay -> replay.input().equals(log.name()));
+            log.records()
+                    .filter(record -> !record.isVisible())
+                    .forEach(record -> checkAborted(log, record, isReadOnce, isolationOption));
+        }
+        for (TopicLog log : logs) {
+            log.records().filter(Stored::isVisible).forEach(record -> {
+                List<Name> names = names(log, record);
+                if (names.stream().noneMatch(processed::containsKey)) {
+                    onUnprocessed.accept(log, record);
+                } else if (repetition != Repetition.ALLOWED
+                        && names.stream().anyMatch(name -> hasSurplus(name) && !aborted.contains(name))) {
+                    reportRepeated(log, record, repetition);
+                }
+            });
+        }
+    }
+
+    private boolean hasSurplus(Name name) {
+        return processed.getOrDefault(name, 0) > visible.getOrDefault(name, 0);
+    }
+
+    /** A producer usually repeats an aborted record. Reading that copy twice would explain the surplus too. */
+    private void checkAborted(TopicLog log, Stored record, boolean isReadOnce, String isolationOption) {
+        boolean isFetchedOnce = isReadOnce
+                && evidence.consumption().firstFetched.getOrDefault(key(log, record), Long.MAX_VALUE)
+                        <= record.offset();
+        List<Name> names = names(log, record).stream()
+                .filter(name -> hasSurplus(name) && (isFetchedOnce || visible.getOrDefault(name, 0) == 0))
+                .toList();
+        aborted.addAll(names);
+        if (!names.isEmpty()) {
+            findings.add(
+                    Kind.ABORTED_RECORD_PROCESSED,
+                    client(log, record),
+                    log.name(),
+                    () -> new Details(
+                            describe(log, record) + " was processed, although its transaction has not committed",
+                            evidence.faultBefore(Integer.MAX_VALUE, ""),
+                            "set " + isolationOption + "=read_committed",
+                            List.of()));
+        }
+    }
+
+    private void reportSkipped(TopicLog log, Stored record, long committed) {
+        findings.add(Kind.COMMITTED_UNPROCESSED, client(log, record), log.name(), () -> {
+            Optional<Commit> commit = commitPassing(log, record);
+            boolean wasFetched =
+                    evidence.consumption().firstFetched.getOrDefault(key(log, record), 0L) <= record.offset();
+            return new Details(
+                    "group " + Arguments.quoted(group) + " has committed offset " + committed + ", but never processed "
+                            + describe(log, record),
+                    evidence.faultBefore(
+                            Integer.MAX_VALUE, commit.map(Commit::fault).orElse("")),
+                    wasFetched
+                            ? "commit an offset only after its records are processed, and turn off enable.auto.commit if"
+                                    + " they are processed in the background"
+                            : "the group started after this record; set auto.offset.reset=earliest",
+                    commit.map(Commit::event).stream().toList());
+        });
+    }
+
+    private void reportFinished(TopicLog log, Stored record, Optional<Commit> accept) {
+        findings.add(
+                Kind.FINISHED_UNPROCESSED,
+                accept.map(Commit::client).orElse(""),
+                log.name(),
+                () -> new Details(
+                        "group " + Arguments.quoted(group) + " has "
+                                + (accept.isPresent() ? "accepted " : "dropped or skipped ") + describe(log, record)
+                                + ", but never processed it",
+                        evidence.faultBefore(
+                                Integer.MAX_VALUE, accept.map(Commit::fault).orElse("")),
+                        accept.isPresent()
+                                ? "accept a record only after its result is stored, and release it if that fails"
+                                : "set the group options errors.deadletterqueue.topic.name, for records that fail, and"
+                                        + " share.auto.offset.reset=earliest, for those older than the queue",
+                        accept.map(Commit::event).stream().toList()));
+    }
+
+    private void reportRepeated(TopicLog log, Stored record, Repetition repetition) {
+        findings.add(Kind.PROCESSED_TWICE, client(log, record), log.name(), () -> {
+            Optional<Consumption.Replay> replay = evidence.consumption().replays.stream()
+                    .filter(each -> each.input().equals(log.name()))
+                    .findFirst();
+            return new Details(
+                    describe(log, record) + " was processed more than once"
+                            + replay.map(each -> ": " + each.description()).orElse(""),
+                    evidence.faultBefore(replay.map(Consumption.Replay::event).orElse(Integer.MAX_VALUE), ""),
+                    repetition == Repetition.AFTER_REBALANCE
+                            ? "commit the processed offsets when partitions are revoked (onPartitionsRevoked, on_revoke)"
+                            : "store the offset together with the result, or make processing idempotent",
+                    replay.map(each -> List.of(each.since(), each.event())).orElse(List.of()));
+        });
+    }
+
+    private Optional<Commit> commitPassing(TopicLog log, Stored record) {
+        return evidence.consumption().commits.getOrDefault(key(log, record), List.of()).stream()
+                .filter(commit -> commit.offset() > record.offset())
+                .findFirst();
+    }
+
+    private String client(TopicLog log, Stored record) {
+        return evidence.consumption().lastReaders.getOrDefault(key(log, record), "");
+    }
+
+    private GroupPartition key(TopicLog log, Stored record) {
+        return new GroupPartition(group, log.name(), record.partition());
+    }
+
+    private static String describe(TopicLog log, Stored record) {
+        return Arguments.quoted(record.preview()) + " at " + log.locate(record);
+    }
+}
