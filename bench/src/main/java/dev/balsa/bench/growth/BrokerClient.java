@@ -1,6 +1,7 @@
 package dev.balsa.bench.growth;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
@@ -194,7 +195,7 @@ final class BrokerClient implements AutoCloseable {
                 if (error.getReason().isEmpty()) {
                     return response;
                 }
-                failure = GrpcErrors.toFailure(error);
+                failure = CommonMessages.toFailure(error);
             } catch (StatusRuntimeException e) {
                 failure = GrpcErrors.ofForwarded(e, 0);
             }

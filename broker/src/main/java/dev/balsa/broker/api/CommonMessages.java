@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.LeaderHint;
@@ -83,6 +84,29 @@ public final class CommonMessages {
             error.setLeader(toHint(leader));
         }
         return error.build();
+    }
+
+    /**
+     * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an
+     * unknown outcome.
+     */
+    public static Failure toFailure(PartitionError error) {
+        ErrorReason reason = ErrorReason.named(error.getReason()).orElse(ErrorReason.INTERNAL);
+        LeaderHint hint = error.getLeader();
+        return new Failure(
+                reason,
+                error.getMessage(),
+                error.getDefinitelyNotWritten() && reason.isDefinite(),
+                error.hasLeader()
+                        ? new LeaderAddress(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch())
+                        : null,
+                error.getRetryAfterMs(),
+                error.getMetadataMap());
+    }
+
+    /** Wraps {@link #toFailure}. */
+    public static <T> Result<T> toResult(PartitionError error) {
+        return new Result.Failed<>(toFailure(error));
     }
 
     public static LeaderHint toHint(LeaderAddress leader) {

@@ -1,27 +1,19 @@
 package dev.balsa.broker.api;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.ClientIdentity;
 
 /** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
-public interface RequestContext {
+public interface RequestContext extends ClientIdentity {
     /** The {@link #listener} of a request that another broker has forwarded. */
     String PEER_LISTENER = "peer";
 
     /** The {@link #sequence} of a request whose order is unknown. */
     int UNORDERED = -1;
 
-    /** The identity that the listener established for the client. */
-    Principal principal();
     /** The name of the listener that received the request. */
     String listener();
-    /** The client's IP address, which ACLs can restrict; empty if unknown. */
-    String clientHost();
 
-    /** The name that the client gives itself, which selects quotas. Untrusted text; empty if it sent none. */
-    default String clientId() {
-        return "";
-    }
     /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
     long remainingNanos();
     /** Whether the client has cancelled the request or disconnected. */

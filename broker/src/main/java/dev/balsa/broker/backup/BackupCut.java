@@ -312,10 +312,6 @@ final class BackupCut {
     }
 
     private AdvanceCutRequest.Builder request(CutStep step, long remainingMs) {
-        return AdvanceCutRequest.newBuilder()
-                .setClusterId(broker.clusterId())
-                .setCutId(id)
-                .setStep(step)
-                .setTimeoutMs(remainingMs);
+        return AdvanceCutRequest.newBuilder().setCutId(id).setStep(step).setTimeoutMs(remainingMs);
     }
 }

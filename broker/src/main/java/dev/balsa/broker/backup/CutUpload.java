@@ -147,7 +147,6 @@ final class CutUpload {
                 return;
             }
             var request = UploadCapturesRequest.newBuilder()
-                    .setClusterId(broker.clusterId())
                     .setCutId(cut.id())
                     .setBackupId(job.status().getBackupId())
                     .addAllReusable(parent.getGroupsList())

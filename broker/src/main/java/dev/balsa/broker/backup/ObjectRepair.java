@@ -146,7 +146,6 @@ record ObjectRepair(BackupDependencies broker) {
 
     private RepairObjectRequest.Builder request(NeededObject needed, PartitionAssignment partition) {
         return RepairObjectRequest.newBuilder()
-                .setClusterId(broker.clusterId())
                 .setGroupId(partition.partition().group().value())
                 .setObject(needed.object());
     }

@@ -18,6 +18,7 @@ import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.proto.internal.v1.FindObjectResponse;
+import dev.balsa.proto.internal.v1.GetLogStartsResponse;
 import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
 import dev.balsa.proto.internal.v1.RepairObjectRequest;
 import dev.balsa.proto.internal.v1.StoredObject;
@@ -69,6 +70,21 @@ public record StoreAgent(
                 .setUploadFloor(listing.uploadFloor());
         segments.stream().limit(PAGE_SEGMENTS).forEach(one -> page.addSegments(ByteString.copyFrom(one.encode())));
         return page.build();
+    }
+
+    /** Returns the committed log start offsets of those groups that have a replica on this broker. */
+    GetLogStartsResponse logStarts(List<Long> groupIds) {
+        GetLogStartsResponse.Builder response = GetLogStartsResponse.newBuilder();
+        for (long groupId : groupIds) {
+            PartitionReplica replica = replicas.find(new RaftGroupId(groupId));
+            if (replica != null) {
+                response.addReplicasBuilder()
+                        .setGroupId(groupId)
+                        .setTerm(replica.view().term())
+                        .setOffset(replica.deletedOffset());
+            }
+        }
+        return response.build();
     }
 
     /** Returns whether the object has been uploaded. Fails if the replica cannot read the records. */

@@ -9,9 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
-import java.util.Objects;
 
 /**
  * Rejects calls from a node that rollback detection has not admitted. A copy of a data directory has the cluster id
@@ -55,12 +53,12 @@ public final class CallerVerification implements ServerInterceptor {
                 || verified.isAdmitted(Integer.parseInt(nodeId), Long.parseLong(startId))) {
             return next.startCall(call, headers);
         }
-        StatusRuntimeException rejection = GrpcErrors.toException(Failure.of(
-                        ErrorReason.NO_LEADER,
-                        "the data directory of node " + nodeId
-                                + " has not been verified; try again, or stop that node if it is a copy")
-                .withRetryAfterMs(RETRY_MS));
-        call.close(rejection.getStatus(), Objects.requireNonNull(rejection.getTrailers()));
-        return new ServerCall.Listener<>() {};
+        return GrpcErrors.reject(
+                call,
+                Failure.of(
+                                ErrorReason.NO_LEADER,
+                                "the data directory of node " + nodeId
+                                        + " has not been verified; try again, or stop that node if it is a copy")
+                        .withRetryAfterMs(RETRY_MS));
     }
 }

@@ -10,8 +10,8 @@ import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.backup.BackupApi;
-import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.ForwardingCalls;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
@@ -34,18 +34,18 @@ public final class ClientServices {
      * @param responses encodes fetch responses; must not reject tasks
      */
     public static List<ServerServiceDefinition> of(
-            BrokerApi api, ForwardingCalls channels, Executor responses, InstantSource wallClock) {
+            BrokerApi api, ForwardingCalls peers, Executor responses, InstantSource wallClock) {
         BrokerIdentity identity = api.identity();
-        Forwarder forwarder = new Forwarder(channels.requests());
-        Forwarder groupForwarder = new Forwarder(channels.groups());
+        Forwarder forwarder = new Forwarder(peers.requests());
+        Forwarder groupForwarder = new Forwarder(peers.groups());
         MetadataMessages messages = new MetadataMessages(api.metadata());
-        ProduceService produce = new ProduceService(identity, api.produce(), channels.requests(), wallClock);
+        ProduceService produce = new ProduceService(identity, api.produce(), peers.requests(), wallClock);
         OffsetService offsets = new OffsetService(identity, api.offsets(), groupForwarder);
         return List.of(
                 produce.bindService(),
-                new FetchService(identity, api.fetch(), api.replicaSelector(), channels.fetches(), responses)
+                new FetchService(identity, api.fetch(), api.replicaSelector(), peers.fetches(), responses)
                         .bindService(),
-                search(identity, api.search(), channels.fetches()),
+                search(identity, api.search(), peers.fetches()),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).bindService(),
                 offsets.bindService(),
                 queues(api, produce),
@@ -69,7 +69,7 @@ public final class ClientServices {
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
     }
 
-    private static ServerServiceDefinition search(BrokerIdentity identity, SearchApi api, BrokerChannels channels) {
+    private static ServerServiceDefinition search(BrokerIdentity identity, SearchApi api, PeerCalls peers) {
         var method = SearchServiceGrpc.getSearchRecordsMethod();
         return new ServiceBuilder(SearchServiceGrpc.getServiceDescriptor(), identity)
                 .add(
@@ -78,7 +78,7 @@ public final class ClientServices {
                                 call,
                                 request,
                                 (leaderId, part, timeoutNanos) ->
-                                        channels.onBehalfOf(call).call(leaderId, method, part, timeoutNanos)))
+                                        peers.onBehalfOf(call).call(leaderId, method, part, timeoutNanos)))
                 .build();
     }
 

@@ -5,11 +5,10 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
-import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchRequest;
@@ -32,9 +31,8 @@ import java.util.concurrent.CompletableFuture;
  * Reads from other brokers on behalf of clients. Batches travel as they are stored; the broker that the client called
  * decodes them.
  */
-public record FetchClient(String clusterId, BrokerChannels channels) {
-    public CompletableFuture<List<Result<FetchedRecords>>> fetch(
-            int leaderId, FetchApi.Request request, long timeoutNanos) {
+record FetchClient(PeerCalls peers) {
+    CompletableFuture<List<Result<FetchedRecords>>> fetch(int leaderId, FetchApi.Request request, long timeoutNanos) {
         FetchRequest.Builder message = FetchRequest.newBuilder()
                 .setMaxWaitMs(request.maxWaitMs())
                 .setMinBytes(request.minBytes())
@@ -45,8 +43,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
                                 ? FetchConsistency.FETCH_CONSISTENCY_LINEARIZABLE
                                 : FetchConsistency.FETCH_CONSISTENCY_LEADER)
                 .setIsolationLevel(level(request.isolation()))
-                .setNoForward(true)
-                .setClusterId(clusterId);
+                .setNoForward(true);
         for (FetchApi.Partition partition : request.partitions()) {
             message.addPartitionsBuilder()
                     .setTarget(CommonMessages.target(partition.id()))
@@ -56,7 +53,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
                     .setLeaderEpoch(partition.leaderEpoch());
         }
         CompletableFuture<FetchResponse> call =
-                channels.call(leaderId, FetchServiceGrpc.getFetchMethod(), message.build(), timeoutNanos);
+                peers.call(leaderId, FetchServiceGrpc.getFetchMethod(), message.build(), timeoutNanos);
         CompletableFuture<List<Result<FetchedRecords>>> results =
                 call.thenApply(response -> results(request, response));
         var _ = Futures.cancelling(results, call);
@@ -76,7 +73,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
                                             .toList(),
                                     data.hasNextOffset() ? data.getNextOffset() : requested.offset(),
                                     bounds(data)))
-                            : GrpcErrors.toResult(partition.getError()));
+                            : CommonMessages.toResult(partition.getError()));
         }
         return results;
     }
@@ -97,14 +94,13 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
     }
 
     /** @param queries all with the same isolation */
-    public CompletableFuture<List<Result<FetchApi.FoundOffset>>> listOffsets(
+    CompletableFuture<List<Result<FetchApi.FoundOffset>>> listOffsets(
             int leaderId, List<FetchApi.OffsetQuery> queries, long timeoutNanos) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder()
                 .setIsolationLevel(level(queries.getFirst().isolation()))
-                .setNoForward(true)
-                .setClusterId(clusterId);
+                .setNoForward(true);
         queries.forEach(query -> request.addPartitions(message(query)));
-        return channels.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), request.build(), timeoutNanos)
+        return peers.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), request.build(), timeoutNanos)
                 .thenApply(response -> response.getOffsetsList().stream()
                         .map(FetchClient::result)
                         .toList());
@@ -128,7 +124,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
 
     private static Result<FetchApi.FoundOffset> result(ListedOffset message) {
         if (!message.hasOffset()) {
-            return GrpcErrors.toResult(message.getError());
+            return CommonMessages.toResult(message.getError());
         }
         Optional<TimestampMatch> match = message.hasTimestampMs()
                 ? Optional.of(

@@ -12,7 +12,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadPreference;
-import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;
@@ -51,21 +51,16 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final BrokerIdentity identity;
     private final FetchApi api;
     private final ReplicaSelector selector;
-    private final BrokerChannels channels;
+    private final PeerCalls peers;
 
     private final FairExecutor responses;
     private final BatchCopies.Pool arrays = new BatchCopies.Pool();
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
-    FetchService(
-            BrokerIdentity identity,
-            FetchApi api,
-            ReplicaSelector selector,
-            BrokerChannels channels,
-            Executor executor) {
+    FetchService(BrokerIdentity identity, FetchApi api, ReplicaSelector selector, PeerCalls peers, Executor executor) {
         this.identity = identity;
         this.api = api;
         this.selector = selector;
-        this.channels = channels;
+        this.peers = peers;
 
         this.responses = new FairExecutor(executor);
     }
@@ -168,7 +163,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private FetchClient remote(GrpcCall call) {
-        return new FetchClient(identity.clusterId(), channels.onBehalfOf(call));
+        return new FetchClient(peers.onBehalfOf(call));
     }
 
     private static void setFound(ListedOffset.Builder message, FetchApi.FoundOffset found) {

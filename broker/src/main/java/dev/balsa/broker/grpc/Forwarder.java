@@ -5,7 +5,7 @@ import com.google.protobuf.Message;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.RedirectException;
-import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,13 +13,12 @@ import java.util.concurrent.CompletableFuture;
  * Forwards a client request that this broker rejected because another broker is the leader or coordinator. The
  * copy has {@code no_forward} set, so a request travels at most one hop. Thread-safe and non-blocking.
  */
-public final class Forwarder {
+final class Forwarder {
 
-    private final BrokerChannels channels;
+    private final PeerCalls peers;
 
-    /** @param channels channels to the client services of other brokers */
-    public Forwarder(BrokerChannels channels) {
-        this.channels = channels;
+    Forwarder(PeerCalls peers) {
+        this.peers = peers;
     }
 
     /**
@@ -29,7 +28,7 @@ public final class Forwarder {
      * @param request a message with a {@code no_forward} field
      * @param client its cancellation cancels the forwarded request, which would otherwise outlive its memory account
      */
-    public <Q extends Message, R> CompletableFuture<R> followRedirect(
+    <Q extends Message, R> CompletableFuture<R> followRedirect(
             Throwable error, MethodDescriptor<Q, R> method, Q request, RequestContext client, long timeoutNanos) {
         if (!(Futures.cause(error) instanceof RedirectException redirect)) {
             return CompletableFuture.failedFuture(error);
@@ -41,7 +40,7 @@ public final class Forwarder {
         @SuppressWarnings("unchecked") // A message's builder builds the same type.
         Q forwarded = (Q) request.toBuilder().setField(noForward, true).build();
         CompletableFuture<R> response =
-                channels.onBehalfOf(client).call(redirect.brokerId(), method, forwarded, timeoutNanos);
+                peers.onBehalfOf(client).call(redirect.brokerId(), method, forwarded, timeoutNanos);
         client.onCancel(() -> response.cancel(false));
         return response;
     }

@@ -3,7 +3,10 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.routing.RedirectException;
-import dev.balsa.broker.cluster.recovery.MaintenanceClient;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.peer.PeerCallException;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
@@ -14,14 +17,17 @@ import dev.balsa.proto.v1.UpgradeFeaturesResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Serves feature level and recovery requests, forwarding them at most once over the peer network. */
 public final class MaintenanceService extends MaintenanceServiceGrpc.MaintenanceServiceImplBase {
+    private static final long FORWARD_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final MaintenanceApi api;
-    private final @Nullable MaintenanceClient peers;
+    private final @Nullable PeerCalls peers;
     /** @param peers null on the peer listener, whose requests have been forwarded already */
-    public MaintenanceService(MaintenanceApi api, @Nullable MaintenanceClient peers) {
+    public MaintenanceService(MaintenanceApi api, @Nullable PeerCalls peers) {
         this.api = api;
         this.peers = peers;
     }
@@ -52,7 +58,18 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                 call -> handler.handle(call)
                         .exceptionallyCompose(
                                 error -> peers != null && Futures.cause(error) instanceof RedirectException redirect
-                                        ? peers.forward(call, redirect.brokerId(), method, request)
+                                        ? forward(peers.onBehalfOf(call), redirect.brokerId(), method, request)
                                         : CompletableFuture.failedFuture(error)));
+    }
+
+    static <Q, R> CompletableFuture<R> forward(
+            PeerCalls peers, int brokerId, MethodDescriptor<Q, R> method, Q request) {
+        // The target is known to have started, so a missing service means an older version and retries cannot help.
+        return peers.call(brokerId, method, request, FORWARD_TIMEOUT_NANOS)
+                .exceptionallyCompose(thrown -> PeerCallException.kindOf(thrown) == PeerCallException.Kind.NOT_SERVED
+                        ? Futures.failed(Failure.of(
+                                ErrorReason.UNSUPPORTED_VERSION,
+                                "broker " + brokerId + " has to serve this request but runs an older version of Balsa"))
+                        : CompletableFuture.failedFuture(thrown));
     }
 }

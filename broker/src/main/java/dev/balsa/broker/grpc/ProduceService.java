@@ -16,11 +16,10 @@ import dev.balsa.broker.api.produce.WriteCondition;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
-import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.Appended;
@@ -49,13 +48,13 @@ import java.util.stream.IntStream;
 final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
     private final BrokerIdentity identity;
     private final ProduceApi api;
-    private final BrokerChannels channels;
+    private final PeerCalls peers;
     private final BatchEncoder encoder;
     /** @param wallClock supplies the timestamp of records that have none */
-    ProduceService(BrokerIdentity identity, ProduceApi api, BrokerChannels channels, InstantSource wallClock) {
+    ProduceService(BrokerIdentity identity, ProduceApi api, PeerCalls peers, InstantSource wallClock) {
         this.identity = identity;
         this.api = api;
-        this.channels = channels;
+        this.peers = peers;
         this.encoder = new BatchEncoder(wallClock);
     }
 
@@ -132,10 +131,9 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                     .setAcks(acks)
                     .setTimeoutMs(timeoutMs)
                     .setNoForward(true)
-                    .setClusterId(identity.clusterId())
                     .setTransactionalId(transactionalId)
                     .build();
-            return channels.onBehalfOf(call)
+            return peers.onBehalfOf(call)
                     .call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded, timeoutNanos)
                     .thenApply(response -> response.getResultsList().stream()
                             .map(ProduceService::result)
@@ -273,7 +271,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     private static Result<ProduceOutcome.Appended> result(PartitionWriteResult message) {
         if (!message.hasAppended()) {
-            return GrpcErrors.toResult(message.getError());
+            return CommonMessages.toResult(message.getError());
         }
         Appended appended = message.getAppended();
         return new Result.Ok<>(new ProduceOutcome.Appended(

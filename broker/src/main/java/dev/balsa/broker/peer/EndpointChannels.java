@@ -1,6 +1,5 @@
 package dev.balsa.broker.peer;
 
-import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.HashMap;
@@ -34,7 +33,7 @@ public final class EndpointChannels implements BrokerChannels, AutoCloseable {
     }
 
     @Override
-    public synchronized @Nullable Channel channel(int brokerId) {
+    public synchronized @Nullable ManagedChannel channel(int brokerId) {
         String endpoint = endpoints.apply(brokerId);
         if (endpoint.isEmpty() || closed) {
             return null;

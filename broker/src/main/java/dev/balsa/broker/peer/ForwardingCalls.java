@@ -8,4 +8,4 @@ package dev.balsa.broker.peer;
  * @param fetches fetches and offset lookups
  * @param groups requests to group and transaction coordinators
  */
-public record ForwardingCalls(BrokerChannels requests, BrokerChannels fetches, BrokerChannels groups) {}
+public record ForwardingCalls(PeerCalls requests, PeerCalls fetches, PeerCalls groups) {}

@@ -1,6 +1,6 @@
 /**
- * Broker-to-broker RPCs, both clients and services: request forwarding, controller requests, partition positions,
- * health reports, recovery and log repair. Raft messages use {@code transport}.
+ * The interfaces through which all layers above call other brokers and serve their calls, and the connections for them.
+ * The package {@code grpc} implements the interfaces. Raft messages use {@code transport}.
  */
 @NullMarked
 package dev.balsa.broker.peer;

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
@@ -45,15 +46,13 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.produce.ProducePolicy;
-import dev.balsa.broker.peer.PeerClient;
-import dev.balsa.broker.peer.QueueAdminClient;
-import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.queue.api.DeadLetterWriter;
 import dev.balsa.broker.queue.api.DeliveryDependencies;
+import dev.balsa.broker.queue.api.DeliveryPeers;
 import dev.balsa.broker.queue.api.LastDeliveries;
 import dev.balsa.broker.queue.api.QueueAdminApi;
 import dev.balsa.broker.queue.api.QueueApi;
-import dev.balsa.broker.queue.api.QueueDeliveryClient;
+import dev.balsa.broker.queue.api.QueueController;
 import dev.balsa.broker.queue.api.QueuePartitions;
 import dev.balsa.broker.queue.api.QueueResolver;
 import dev.balsa.broker.queue.api.RedriveApi;
@@ -69,12 +68,9 @@ record ApplicationLayer(
         BrokerApi api,
         ClientMemory memory,
         PartitionPositions positions,
-        GroupTypes groupTypes,
         ActivityHistory activity,
-        QueuePartitions ledQueues,
         TransactionLayer transactions,
         BackupLayer backups,
-        DeadLetterWriter deadLetters,
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
@@ -102,7 +98,7 @@ record ApplicationLayer(
         metadata.listen(access);
         var quotas = new Quotas(metadata, clock, threads::scheduleUnlessStopped);
         Interception interception = context.faults().interception(metadata, threads::runUnlessStopped);
-        var peers = new PeerClient(control.peerChannels, control.forwarding.groups());
+        PeerConnections peers = control.peers;
         var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
         var groupTopic = new InternalTopic(
                 GroupTopic.NAME,
@@ -112,9 +108,9 @@ record ApplicationLayer(
                 visibility);
         var partitions = new PartitionRouter(brokerId, leaders, machines.replicas, observer);
         var groups = new GroupRouter(brokerId, groupTopic, leaders, machines.coordinators, threads.calls());
-        var groupTypes = new GroupTypes(groups, peers, clock);
+        var groupTypes = new GroupTypes(groups, peers.control, clock);
         var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
-        var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
+        var positions = new PartitionPositions(partitions, peers.control, context.wallClock(), clock);
         var producerIds = new CheckedProducerIds(
                 new ProducerIdBlocks(control.controller, storage.self()),
                 context.identity().clusterId());
@@ -126,8 +122,8 @@ record ApplicationLayer(
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
-        var propagation =
-                new MetadataPropagation(brokerId, metadata, control.session::isAlive, peers, threads.control(), clock);
+        var propagation = new MetadataPropagation(
+                brokerId, metadata, control.session::isAlive, peers.forwarding.groups(), threads.control(), clock);
         var admin = new AdminApi(
                 controller,
                 metadata,
@@ -138,35 +134,29 @@ record ApplicationLayer(
                 replication::batchLimit,
                 access);
         var startOffsets = new StartOffsets(partitions, positions, context.wallClock(), clock);
+        var queueController = new QueueController(control.controller, machines.controller, clock);
         var queueResolver = new QueueResolver(
                 metadata,
-                control.controller,
+                queueController,
                 groupTypes,
                 startOffsets,
                 machines.metadataBarrier,
                 propagation,
                 threads.control());
-        var ledQueues = new QueuePartitions(metadata, partitions, threads.control(), /* leaders= */ null);
+        var queuePartitions = new QueuePartitions(metadata, partitions, threads.control(), peers.control);
         var queueAdmin = new QueueAdminApi(
-                metadata,
-                queueResolver,
-                new QueuePartitions(
-                        metadata, partitions, threads.control(), new QueueAdminClient(control.peerChannels)),
-                startOffsets,
-                groupTypes,
-                access,
-                quotas,
-                threads.calls());
+                metadata, queueResolver, queuePartitions, startOffsets, groupTypes, access, quotas, threads.calls());
         var fetch = new FetchApi(
                 partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
         var offsets = new OffsetApi(
                 groups, machines.topics, positions, registrar, context.wallClock(), clock, access, interception);
         var activity = new ActivityHistory(brokerId, clock);
-        var groupApi = new GroupApi(groups, machines.topics, offsets, peers, clock, access, interception);
+        var groupApi =
+                new GroupApi(groups, machines.topics, offsets, peers.forwarding.groups(), clock, access, interception);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
         var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
-        var deliveryPeers = new QueueDeliveryClient(context.identity().clusterId(), control.forwarding);
+        var deliveryPeers = new DeliveryPeers(peers.forwarding);
         var lastDeliveries = new LastDeliveries(
                 brokerId, control.shareSessions, deliveryPeers, clock, threads::scheduleUnlessStopped);
         var delivery = new DeliveryDependencies(
@@ -239,7 +229,7 @@ record ApplicationLayer(
                         leaders,
                         visibility,
                         admin,
-                        peers::transferLeadership,
+                        peers.forwarding.groups(),
                         threads.calls(),
                         clock,
                         access),
@@ -255,7 +245,7 @@ record ApplicationLayer(
                         settings.httpListener().isPresent() ? activity : null,
                         replication.elections,
                         metadata,
-                        peers,
+                        peers.forwarding.groups(),
                         threads.calls(),
                         context.wallClock(),
                         access),
@@ -277,9 +267,14 @@ record ApplicationLayer(
                 new SecurityApi(
                         controller, propagation, access, context.dependencies().ids(), threads.calls()),
                 access,
-                new RelayClient(context.identity().clusterId(), control.relayChannels),
+                new Relay(peers.relay, memory),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
-        return new ApplicationLayer(
-                api, memory, positions, groupTypes, activity, ledQueues, transactions, backups, deadLetters, observer);
+        groupTypes.serve(peers.handlers);
+        positions.serve(peers.handlers);
+        api.relay().serve(peers.handlers, api);
+        queueController.serve(peers.handlers);
+        queuePartitions.serve(peers.handlers);
+        deliveryPeers.serve(peers.handlers, queues, api.shareFetch(), deadLetters);
+        return new ApplicationLayer(api, memory, positions, activity, transactions, backups, observer);
     }
 }

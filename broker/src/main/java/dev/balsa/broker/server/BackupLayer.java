@@ -3,11 +3,11 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.backup.BackupApi;
-import dev.balsa.broker.backup.BackupClient;
 import dev.balsa.broker.backup.BackupDependencies;
 import dev.balsa.broker.backup.BackupHealth;
 import dev.balsa.broker.backup.BackupMetrics;
 import dev.balsa.broker.backup.BackupParticipant;
+import dev.balsa.broker.backup.BackupPeers;
 import dev.balsa.broker.backup.BackupRequests;
 import dev.balsa.broker.backup.BackupScheduler;
 import dev.balsa.broker.backup.ControlThread;
@@ -15,15 +15,15 @@ import dev.balsa.broker.backup.GarbageCollector;
 import dev.balsa.broker.backup.JobSupervisor;
 import dev.balsa.broker.backup.Restores;
 import dev.balsa.broker.backup.StoreAgent;
-import dev.balsa.broker.backup.StoreClient;
 import dev.balsa.broker.backup.StoreMaintenanceHealth;
+import dev.balsa.broker.backup.StorePeers;
 import dev.balsa.broker.backup.StoreScrubber;
 import dev.balsa.broker.backup.Suspects;
 import dev.balsa.broker.backup.partition.PartitionCaptures;
 import dev.balsa.broker.backup.restore.BackupRestorer;
 import dev.balsa.broker.backup.restore.RestoreAgent;
-import dev.balsa.broker.backup.restore.RestoreClient;
 import dev.balsa.broker.backup.restore.RestoreDependencies;
+import dev.balsa.broker.backup.restore.RestorePeers;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.coordinator.group.GroupTopic;
@@ -31,20 +31,13 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.SharedObjectStorage;
 import dev.balsa.broker.objectstore.StoreWitnesses;
-import dev.balsa.broker.peer.BackupPeerService;
-import dev.balsa.broker.peer.LogStartService;
-import dev.balsa.broker.peer.RestorePeerService;
-import dev.balsa.broker.peer.StorePeerService;
 import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.raft.RaftGroupId;
-import io.grpc.BindableService;
 import java.time.Duration;
-import java.util.List;
 
 /** Connects backups and restores with this broker's replicas, its controller and the other brokers. */
 record BackupLayer(
         BackupApi api,
-        List<BindableService> peerServices,
         BackupParticipant participant,
         JobSupervisor jobs,
         BackupScheduler scheduler,
@@ -72,18 +65,16 @@ record BackupLayer(
                 machines.controller,
                 thread,
                 context.clock());
-        var storePeers = new StoreClient(
-                context.identity(),
-                storeAgent,
-                control.peerChannels,
+        var storePeers = new StorePeers(
+                control.peers.control,
                 Duration.ofMillis(context.settings().config().get(BrokerKeys.OBJECT_STORE_TIMEOUT_MS)),
-                control::isConfirmedDead,
+                id -> id != context.brokerId() && control.isConfirmedDead(id),
                 () -> control.leaders.leader(RaftGroupId.METADATA).leaderId());
         var dependencies = new BackupDependencies(
                 machines.controller,
                 metadata,
                 control.leaders,
-                new BackupClient(context.brokerId(), participant, control.peerChannels),
+                new BackupPeers(control.peers.control),
                 storePeers,
                 context.objects(),
                 context.settings().config(),
@@ -91,8 +82,7 @@ record BackupLayer(
                 context.clock(),
                 context.clusterClock(),
                 context.dependencies().ids());
-        var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
-        var collector = new GarbageCollector(dependencies, logStarts);
+        var collector = new GarbageCollector(dependencies, storePeers::logStarts);
         var suspects = new Suspects(dependencies);
         var scrubber = new StoreScrubber(dependencies, suspects);
         Monitors monitors = context.monitors();
@@ -112,13 +102,11 @@ record BackupLayer(
                 context.clock());
         Restores restores = restorer(context, replication, control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
+        BackupPeers.serve(control.peers.handlers, participant);
+        StorePeers.serve(control.peers.handlers, storeAgent);
+        RestorePeers.serve(control.peers.handlers, agent);
         return new BackupLayer(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores, scrubber, suspects), access),
-                List.of(
-                        logStarts,
-                        new StorePeerService(context.identity(), storeAgent),
-                        new BackupPeerService(context.identity(), participant),
-                        new RestorePeerService(context.identity(), agent)),
                 participant,
                 jobs,
                 new BackupScheduler(dependencies, collector::mayDelete),
@@ -140,7 +128,7 @@ record BackupLayer(
                 control.leaders,
                 control.session::isAlive,
                 replication::batchLimit,
-                new RestoreClient(context.identity().clusterId(), control.peerChannels, context.brokerId(), agent),
+                new RestorePeers(control.peers.control),
                 new ControllerCommand.CreateInternalTopic(GroupTopic.NAME, settings.groupTopicPartitions(), factor),
                 new ControllerCommand.CreateInternalTopic(
                         TransactionCoordinators.TOPIC, settings.transactionTopicPartitions(), factor),

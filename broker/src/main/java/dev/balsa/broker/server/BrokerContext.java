@@ -5,15 +5,11 @@ import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.objectstore.ObjectStorage;
-import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.peer.EndpointChannels;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.function.IntFunction;
-import java.util.function.IntUnaryOperator;
 
 /**
  * The settings, storage and platform services that all components of a broker share.
@@ -67,10 +63,5 @@ record BrokerContext(
 
     List<Integer> initialControllerIds() {
         return storage.controllers().stream().map(ControllerVoter::brokerId).toList();
-    }
-
-    /** Opens a separate set of connections to the other brokers. */
-    BrokerChannels openChannels(String name, IntFunction<String> endpoints, IntUnaryOperator reconnects) {
-        return resources.add(name, new EndpointChannels(endpoints, reconnects, network.calls()));
     }
 }

@@ -4,37 +4,29 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
-import dev.balsa.broker.api.routing.ControllerClient;
-import dev.balsa.broker.api.routing.ControllerHandler;
-import dev.balsa.broker.api.routing.ControllerService;
+import dev.balsa.broker.api.routing.ControllerPeers;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
+import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
-import dev.balsa.broker.cluster.health.ReportClient;
-import dev.balsa.broker.cluster.health.ReportService;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
-import dev.balsa.broker.cluster.recovery.MaintenanceClient;
-import dev.balsa.broker.cluster.recovery.RecoveryService;
+import dev.balsa.broker.cluster.recovery.RecoveryPeers;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
-import dev.balsa.broker.cluster.replica.RebuildService;
-import dev.balsa.broker.cluster.replica.RepairClient;
-import dev.balsa.broker.cluster.replica.RepairService;
+import dev.balsa.broker.cluster.replica.RebuildPeers;
+import dev.balsa.broker.cluster.replica.RepairPeers;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.grpc.CallerVerification;
 import dev.balsa.broker.http.metrics.ConditionMetrics;
 import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.peer.BrokerChannels;
-import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.broker.security.BrokerTls;
@@ -42,29 +34,23 @@ import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
-import io.grpc.BindableService;
-import io.grpc.ClientInterceptor;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.IntFunction;
-import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Owns this broker's cooperation with its peers outside Raft: the controller session, health checks, disk repair
- * and recovery. It provides both the clients and the peer services for these.
+ * and recovery. It also owns the connections for all peer calls.
  */
 final class ControlPlane {
     private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
 
     final KnownLeaders leaders;
-    final BrokerChannels peerChannels;
-    final BrokerChannels relayChannels;
-    final ForwardingCalls forwarding;
-    final ControllerClient controller;
+    final PeerConnections peers;
+    final ControllerPeers controller;
     final DiskMonitor disk;
     final ClientMemory memory;
     final FetchSessions fetchSessions;
@@ -74,10 +60,8 @@ final class ControlPlane {
     final BrokerSession session;
     final HealthChecker health;
     final LogStartPoller logStarts;
-    final MaintenanceClient maintenancePeers;
     final ClusterRecovery recovery;
-    final List<BindableService> peerServices;
-    final CallerVerification callers;
+
     private final GrpcPeerTransport transport;
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
@@ -96,28 +80,14 @@ final class ControlPlane {
         MonotonicClock clock = context.clock();
         ClusterAddresses addresses = replication.addresses;
         transport = replication.transport;
-        IntUnaryOperator reconnects = node.prober()::reconnects;
         leaders = new KnownLeaders(
                 metadata,
                 replication.leaderships,
                 this::isDead,
                 id -> id == context.brokerId() || replication.transport.isConnected(id),
                 replication.host::prioritize);
-        ClientInterceptor caller = CallerVerification.caller(context.brokerId(), detector.startId());
-        callers = new CallerVerification(detector);
-        peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects)
-                .with(caller);
-        relayChannels = context.openChannels("relayed requests", addresses::endpoint, reconnects)
-                .with(caller);
-        IntFunction<String> forwardTo = id -> metadata.image().broker(id) == null ? "" : addresses.endpoint(id);
-        forwarding = new ForwardingCalls(
-                context.openChannels("forwarded requests", forwardTo, reconnects)
-                        .with(caller),
-                context.openChannels("forwarded fetches", forwardTo, reconnects).with(caller),
-                context.openChannels("forwarded group requests", forwardTo, reconnects)
-                        .with(caller));
-
-        var repairs = new RepairClient(identity.clusterId(), peerChannels);
+        peers = new PeerConnections(context, node, detector, metadata, replication);
+        var repairs = new RepairPeers(peers.control);
         machines.cleaner.copyFrom(repairs::readCompacted);
         disk = new DiskMonitor(
                 identity.brokerId(),
@@ -164,19 +134,18 @@ final class ControlPlane {
                         replication.host::wakeListeners),
                 clock);
 
-        var handler = new ControllerHandler(
-                identity,
+        var local = new ControllerPeers.Local(
+                identity.brokerId(),
                 machines.controller,
                 machines.liveness,
                 metadata,
                 clock,
                 context.wallClock(),
                 broker -> replication.host.addObserver(RaftGroupId.METADATA, broker));
-        controller = new ControllerClient(
-                identity,
-                handler,
+        controller = new ControllerPeers(
+                local,
                 leaders,
-                peerChannels,
+                peers.control,
                 () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
                 machines::capacity);
         session = new BrokerSession(
@@ -188,12 +157,11 @@ final class ControlPlane {
                 clock,
                 context.fatal());
 
-        BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint, reconnects);
-        var reports = new ReportClient(
-                identity,
+        var reports = new HealthPeers(
+                identity.brokerId(),
                 addresses,
                 transport::isConnected,
-                healthChannels,
+                peers.health,
                 task -> threads.scheduleUnlessStopped(task, 0));
         logStarts = new LogStartPoller(
                 () -> disk.health() == StoreHealth.READ_ONLY,
@@ -239,30 +207,21 @@ final class ControlPlane {
                 metadata,
                 context.wallClock(),
                 machines.halts::groupsWithLogs);
-        maintenancePeers = new MaintenanceClient(
-                identity,
-                localRecovery,
-                detector,
-                addresses::endpoint,
-                context.network().calls(),
-                caller);
         recovery = new ClusterRecovery(
                 storage.self(),
                 () -> addresses.current().keySet(),
-                maintenancePeers,
+                new RecoveryPeers(identity.brokerId(), peers.recovery, detector),
                 metadata,
                 machines.controller,
                 session::isReady,
                 clock);
 
-        var rebuilds = new RebuildService(identity, storage.self(), replication.host, peerChannels);
-        machines.halts.rebuildWith(rebuilds);
-        peerServices = List.of(
-                rebuilds,
-                new RepairService(identity.clusterId(), storage.logs()),
-                new ControllerService(handler),
-                new ReportService(identity, inspector),
-                new RecoveryService(identity.clusterId(), detector.startId(), localRecovery));
+        machines.halts.rebuildWith(new RebuildPeers(storage.self(), peers.control));
+        controller.serve(peers.handlers);
+        HealthPeers.serve(peers.handlers, inspector);
+        RebuildPeers.serve(peers.handlers, replication.host);
+        RecoveryPeers.serve(peers.handlers, localRecovery, detector.startId());
+        RepairPeers.serve(peers.handlers, storage.logs());
     }
 
     private static ConnectionBudget connectionBudget(BrokerContext context, MetadataSource metadata)

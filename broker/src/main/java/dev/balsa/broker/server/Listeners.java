@@ -5,15 +5,10 @@ import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.grpc.MaintenanceService;
-import dev.balsa.broker.grpc.QueueDeliveryService;
 import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
-import dev.balsa.broker.peer.GroupPeerService;
-import dev.balsa.broker.peer.PositionService;
-import dev.balsa.broker.peer.QueueAdminPeerService;
-import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.queue.api.QueueApi;
 import dev.balsa.common.net.Endpoint;
@@ -49,13 +44,13 @@ final class Listeners {
         connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
         readiness.publish(false);
         List<ServerServiceDefinition> clientServices = ClientServices.of(
-                layer.api(), control.forwarding, context.threads().responses(), context.wallClock());
+                layer.api(), control.peers.forwarding, context.threads().responses(), context.wallClock());
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().awaitOnClose("peer listener", GrpcServers.shutdownNow(peerServer));
         // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
         kafka = KafkaEndpoint.open(context, layer, node.security(), control.connections);
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
-        services.add(new MaintenanceService(layer.api().maintenance(), control.maintenancePeers).bindService());
+        services.add(new MaintenanceService(layer.api().maintenance(), control.peers.maintenance).bindService());
         local = new LocalServer(
                 settings.httpListener().isEmpty()
                         ? List.of()
@@ -109,19 +104,9 @@ final class Listeners {
         builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
                 .addService(node.handOverPeerListener())
                 .addService(ServerInterceptors.intercept(
-                        new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()))
-                .addService(new GroupPeerService(layer.groupTypes()))
-                .addService(new QueueAdminPeerService(layer.ledQueues()))
-                .addService(new RelayService(layer.api(), layer.memory()))
-                .addService(new PositionService(layer.positions()))
-                .addService(layer.transactions().peerService());
-        control.peerServices.forEach(builder::addService);
-        layer.backups().peerServices().forEach(builder::addService);
-        builder.intercept(control.callers);
-        builder.addService(ClientListeners.forwarded(
-                QueueDeliveryService.of(
-                        context.identity(), layer.api().queues(), layer.api().shareFetch(), layer.deadLetters()),
-                connections));
+                        new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()));
+        control.peers.handlers.addTo(builder, connections);
+        builder.intercept(control.peers.callers);
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }

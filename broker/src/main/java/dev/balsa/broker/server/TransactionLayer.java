@@ -16,16 +16,12 @@ import dev.balsa.broker.api.transaction.TransactionRouter;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.peer.TransactionClient;
-import dev.balsa.broker.peer.TransactionPeerService;
+import dev.balsa.broker.peer.PeerCalls;
 
 /** Connects this broker's transaction coordinators and participants with each other and with other brokers. */
 record TransactionLayer(
-        TransactionApi api,
-        ProducersApi producers,
-        ParticipantRegistrar registrar,
-        TransactionPeerService peerService,
-        OrphanedTransactions orphans) {
+        TransactionApi api, ProducersApi producers, ParticipantRegistrar registrar, OrphanedTransactions orphans) {
+
     static TransactionLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -44,8 +40,7 @@ record TransactionLayer(
                         name, settings.transactionTopicPartitions(), settings.groupTopicReplicationFactor()),
                 metadata,
                 visibility);
-        var peers = new TransactionClient(
-                context.identity().clusterId(), control.peerChannels, control.forwarding.groups());
+        PeerCalls peers = control.peers.control;
         var router =
                 new TransactionRouter(brokerId, topic, control.leaders, machines.transactions, metadata, producerIds);
         var intermediaries = new Intermediaries(brokerId, metadata, control.leaders);
@@ -55,11 +50,14 @@ record TransactionLayer(
         var unfinished =
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);
+        registrar.serve(control.peers.handlers);
+        markers.serve(control.peers.handlers);
+        unfinished.serve(control.peers.handlers);
         return new TransactionLayer(
                 new TransactionApi(
                         router,
                         metadata,
-                        peers,
+                        control.peers.forwarding.groups(),
                         context.threads().calls(),
                         context.clock(),
                         context.stampClock(),
@@ -73,7 +71,6 @@ record TransactionLayer(
                         context.threads().calls(),
                         access),
                 registrar,
-                new TransactionPeerService(context.identity(), registrar, markers, unfinished),
                 new OrphanedTransactions(
                         metadata,
                         machines.replicas,

@@ -80,7 +80,7 @@ class GarbageCollectorTest {
                     () -> image,
                     /* leaders= */ null,
                     /* peers= */ null,
-                    new NoStorePeers(),
+                    NoStorePeers.create(),
                     objects,
                     assertDoesNotThrow(new ConfigReader()::read),
                     objects::schedule,

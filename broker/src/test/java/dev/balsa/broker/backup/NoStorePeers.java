@@ -1,33 +1,17 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
-import dev.balsa.proto.internal.v1.ListRemoteSegmentsResponse;
-import dev.balsa.proto.internal.v1.RepairObjectRequest;
-import dev.balsa.raft.RaftGroupId;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.grpc.GrpcPeerCalls;
+import dev.balsa.broker.grpc.PeerServices;
+import dev.balsa.broker.peer.PeerCalls;
+import java.time.Duration;
 
 /** Brokers that are all down. */
-record NoStorePeers() implements StorePeers {
-    @Override
-    public boolean isDead(int brokerId) {
-        return true;
-    }
+final class NoStorePeers {
+    private NoStorePeers() {}
 
-    @Override
-    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(
-            int brokerId, RaftGroupId group, long fromOffset) {
-        return Futures.failed(Failures.noLeader("down"));
-    }
-
-    @Override
-    public CompletableFuture<Boolean> repair(int brokerId, RepairObjectRequest request) {
-        return Futures.failed(Failures.noLeader("down"));
-    }
-
-    @Override
-    public CompletableFuture<List<String>> report(List<String> suspects) {
-        return Futures.failed(Failures.noLeader("down"));
+    static StorePeers create() {
+        PeerCalls unreachable = new GrpcPeerCalls(new PeerServices(new BrokerIdentity("cluster", 1)), _ -> null);
+        return new StorePeers(unreachable, Duration.ofSeconds(1), _ -> true, () -> 1);
     }
 }

@@ -2,6 +2,7 @@ package dev.balsa.broker.backup;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
@@ -14,6 +15,8 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.grpc.GrpcPeerCalls;
+import dev.balsa.broker.grpc.PeerServices;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -28,6 +31,7 @@ import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
 import dev.balsa.proto.internal.v1.AdvanceCutResponse;
+import dev.balsa.proto.internal.v1.BackupPeerServiceGrpc;
 import dev.balsa.proto.internal.v1.CaptureToUpload;
 import dev.balsa.proto.internal.v1.UploadCapturesRequest;
 import dev.balsa.proto.internal.v1.UploadCapturesResponse;
@@ -51,7 +55,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The controller's side of backups in virtual time, with one scripted broker that leads everything. */
-final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPeers, ObjectStorage {
+final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectStorage {
     private static final long TICK_MS = 50;
 
     final MemoryObjectStore store = new MemoryObjectStore();
@@ -75,12 +79,15 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
     ScriptedBackupCluster() throws ConfigException {
         ControlThread thread = (task, delayNanos) -> timers.computeIfAbsent(nanos + delayNanos, _ -> new ArrayList<>())
                 .add(task);
+        var handlers = new PeerServices(new BrokerIdentity("cluster", 1));
+        handlers.add(BackupPeerServiceGrpc.getAdvanceCutMethod(), (_, request) -> advance(request));
+        handlers.add(BackupPeerServiceGrpc.getUploadCapturesMethod(), (_, request) -> upload(request));
         broker = new BackupDependencies(
                 this,
                 () -> image,
                 this,
-                this,
-                new NoStorePeers(),
+                new BackupPeers(new GrpcPeerCalls(handlers, _ -> null)),
+                NoStorePeers.create(),
                 this,
                 new ConfigReader().read(),
                 thread,
@@ -187,8 +194,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         return "";
     }
 
-    @Override
-    public CompletableFuture<AdvanceCutResponse> advance(int brokerId, AdvanceCutRequest request) {
+    private CompletableFuture<AdvanceCutResponse> advance(AdvanceCutRequest request) {
         String step = request.getStep().name().substring("CUT_STEP_".length());
         if (request.getGroupIdsCount() == 0) {
             steps.add(step);
@@ -202,8 +208,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         return CompletableFuture.completedFuture(response.build());
     }
 
-    @Override
-    public CompletableFuture<UploadCapturesResponse> upload(int brokerId, UploadCapturesRequest request) {
+    private CompletableFuture<UploadCapturesResponse> upload(UploadCapturesRequest request) {
         var response = UploadCapturesResponse.newBuilder();
         for (CaptureToUpload capture : request.getCapturesList()) {
             var result = response.addResultsBuilder().setGroupId(capture.getGroupId());

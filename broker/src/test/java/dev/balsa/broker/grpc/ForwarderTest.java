@@ -7,25 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.grpc.protocol.GrpcErrors;
-import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.security.ClientIdentity;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class ForwarderTest implements BrokerChannels {
+class ForwarderTest implements PeerCalls {
     private static final DeleteTopicRequest REQUEST =
             DeleteTopicRequest.newBuilder().setName("orders").build();
     private static final DeleteTopicRequest FORWARDED =
@@ -63,7 +61,7 @@ class ForwarderTest implements BrokerChannels {
     void partitionErrorSurvivesTheHop() {
         Failure failure = REDIRECT.withRetryAfterMs(7).with("key", "value");
         for (Failure sent : List.of(failure, failure.withOutcomeUnknown())) {
-            assertEquals(new Result.Failed<>(sent), GrpcErrors.toResult(CommonMessages.toPartitionError(sent)));
+            assertEquals(new Result.Failed<>(sent), CommonMessages.toResult(CommonMessages.toPartitionError(sent)));
         }
     }
 
@@ -77,14 +75,9 @@ class ForwarderTest implements BrokerChannels {
     }
 
     @Override
-    public BrokerChannels onBehalfOf(RequestContext caller) {
+    public PeerCalls onBehalfOf(ClientIdentity caller) {
         assertSame(client, caller);
         return this;
-    }
-
-    @Override
-    public Channel channel(int brokerId) {
-        throw new UnsupportedOperationException();
     }
 
     @Override

@@ -21,12 +21,12 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.raft.RaftGroupId;
 import io.grpc.BindableService;
-import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -63,10 +63,10 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     TopicAutoCreation topicCreation = TopicAutoCreation.DISABLED;
 
     final Map<PartitionId, Route> routes = new HashMap<>();
-    private final Map<Integer, Channel> others = new HashMap<>();
+    private final Map<Integer, ManagedChannel> others = new HashMap<>();
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
-    final Channel channel;
+    final ManagedChannel channel;
     private long nextProducerId = 1_000;
 
     volatile int featureLevel = FeatureLevel.LATEST;
@@ -107,10 +107,15 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                 OpenAccess.quotas(),
                 Interception.NONE,
                 new FetchSessions(HeapAccount.fixed(0), () -> 1, world.clock, (_, _) -> {}));
+        PeerCalls peers = new GrpcPeerCalls(new PeerServices(identity), this);
         channel = serve(
-                new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),
+                new ProduceService(identity, produceApi, peers, () -> Instant.ofEpochMilli(world.clock.millis())),
                 new FetchService(
-                        identity, fetchApi, new ReplicaSelector(() -> MetadataImage.EMPTY, true), this, Runnable::run));
+                        identity,
+                        fetchApi,
+                        new ReplicaSelector(() -> MetadataImage.EMPTY, true),
+                        peers,
+                        Runnable::run));
         routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
     }
 
@@ -127,11 +132,11 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         others.put(brokerId, serve(services));
     }
 
-    void other(int brokerId, Channel other) {
+    void other(int brokerId, ManagedChannel other) {
         others.put(brokerId, other);
     }
 
-    Channel serve(BindableService... services) throws IOException {
+    ManagedChannel serve(BindableService... services) throws IOException {
         String name = InProcessServerBuilder.generateName();
         InProcessServerBuilder builder =
                 InProcessServerBuilder.forName(name).directExecutor().addStreamTracerFactory(connections.tracers());
@@ -159,7 +164,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     }
 
     @Override
-    public @Nullable Channel channel(int brokerId) {
+    public @Nullable ManagedChannel channel(int brokerId) {
         return others.get(brokerId);
     }
 

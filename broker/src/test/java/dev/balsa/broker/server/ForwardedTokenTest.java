@@ -12,6 +12,7 @@ import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -59,7 +60,9 @@ class ForwardedTokenTest {
     private static Set<String> create(Channel peer, long expiresAtMs) {
         var client = TestContext.forwarded(Principal.user("a").expiringAt(expiresAtMs));
         var call = new RecordedCall<>(
-                CallOrigin.onBehalfOf(client, peer), TopicServiceGrpc.getCreateTopicMethod(), new Metadata());
+                ClientInterceptors.intercept(peer, CallOrigin.onBehalfOf(client)),
+                TopicServiceGrpc.getCreateTopicMethod(),
+                new Metadata());
         call.send("name: 'forwarded'");
         call.halfClose();
         return call.errors();

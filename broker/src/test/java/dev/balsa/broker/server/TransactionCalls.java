@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.EndTransactionRequest;
@@ -157,7 +158,7 @@ record TransactionCalls(LocalBrokers brokers, int via) {
 
     static void check(PartitionError error) {
         if (!error.getReason().isEmpty()) {
-            throw GrpcErrors.toException(GrpcErrors.toFailure(error));
+            throw GrpcErrors.toException(CommonMessages.toFailure(error));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
@@ -190,7 +191,7 @@ record TransactionalClient(ScriptedCluster cluster, int via) {
 
     private static void check(PartitionError error) {
         if (!error.getReason().isEmpty()) {
-            throw GrpcErrors.toException(GrpcErrors.toFailure(error));
+            throw GrpcErrors.toException(CommonMessages.toFailure(error));
         }
     }
 }

@@ -17,11 +17,15 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ElectLeadersRequest;
 import dev.balsa.proto.v1.ElectLeadersResponse;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
+import dev.balsa.proto.v1.TransferLeadershipResponse;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -48,12 +52,6 @@ public final class ElectionApi {
         UNCLEAN
     }
 
-    /** Calls {@link AdminApi#transferLeadership} on another broker, as the same principal. */
-    public interface RemoteTransfer {
-        CompletableFuture<Integer> start(
-                RequestContext client, int leaderId, PartitionId partition, int toBroker, long timeoutNanos);
-    }
-
     /** @param result whether the leader has changed; false if no election was needed */
     public record Election(PartitionId partition, Result<Boolean> result) {
         public boolean wasNeeded() {
@@ -65,7 +63,7 @@ public final class ElectionApi {
     private final KnownLeaders leaders;
     private final TopicVisibility visibility;
     private final AdminApi admin;
-    private final RemoteTransfer remote;
+    private final PeerCalls peers;
     private final Executor executor;
     private final MonotonicClock clock;
     private final AccessControl accessControl;
@@ -76,7 +74,7 @@ public final class ElectionApi {
             KnownLeaders leaders,
             TopicVisibility visibility,
             AdminApi admin,
-            RemoteTransfer remote,
+            PeerCalls peers,
             Executor executor,
             MonotonicClock clock,
             AccessControl accessControl) {
@@ -84,7 +82,7 @@ public final class ElectionApi {
         this.leaders = leaders;
         this.visibility = visibility;
         this.admin = admin;
-        this.remote = remote;
+        this.peers = peers;
         this.executor = executor;
         this.clock = clock;
         this.accessControl = accessControl;
@@ -203,16 +201,26 @@ public final class ElectionApi {
                     : transfer(id, partition, preferred);
         }
 
+        private CompletableFuture<Integer> transferAt(int leaderId, PartitionId id, int toBroker) {
+            var request = TransferLeadershipRequest.newBuilder()
+                    .setTarget(CommonMessages.target(id))
+                    .setToBroker(toBroker)
+                    .setNoForward(true)
+                    .build();
+            return peers.onBehalfOf(context)
+                    .call(
+                            leaderId,
+                            PartitionServiceGrpc.getTransferLeadershipMethod(),
+                            request,
+                            context.timeoutNanos(TRANSFER_TIMEOUT_MS))
+                    .thenApply(TransferLeadershipResponse::getLeaderEpoch);
+        }
+
         /** The new leader decides the result: a transfer also fails if automatic balancing is ahead of it. */
         private CompletableFuture<Result<Boolean>> transfer(PartitionId id, PartitionImage partition, int toBroker) {
             return admin.transferLeadership(context, id, OptionalInt.of(toBroker))
                     .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
-                            ? remote.start(
-                                    context,
-                                    redirect.brokerId(),
-                                    id,
-                                    toBroker,
-                                    context.timeoutNanos(TRANSFER_TIMEOUT_MS))
+                            ? transferAt(redirect.brokerId(), id, toBroker)
                             : CompletableFuture.failedFuture(thrown))
                     .handle((_, thrown) -> thrown == null
                             ? "broker " + toBroker + " has not won the election; try again"

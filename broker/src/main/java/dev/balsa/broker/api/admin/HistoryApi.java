@@ -4,15 +4,16 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.group.Peers;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.replication.leadership.ElectionHistory;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.GetActivityRequest;
 import dev.balsa.proto.v1.GetActivityResponse;
 import dev.balsa.proto.v1.ListElectionsRequest;
@@ -36,7 +37,7 @@ public final class HistoryApi {
     private final @Nullable ActivityHistory activity;
     private final ElectionHistory elections;
     private final MetadataSource metadata;
-    private final Peers peers;
+    private final PeerCalls peers;
     private final Executor worker;
     private final InstantSource wallClock;
     private final AccessControl accessControl;
@@ -47,7 +48,7 @@ public final class HistoryApi {
             @Nullable ActivityHistory activity,
             ElectionHistory elections,
             MetadataSource metadata,
-            Peers peers,
+            PeerCalls peers,
             Executor worker,
             InstantSource wallClock,
             AccessControl accessControl) {
@@ -102,7 +103,9 @@ public final class HistoryApi {
     }
 
     private CompletableFuture<GetActivityResponse> ask(RequestContext context, int peerId, GetActivityRequest query) {
-        return peers.activity(context, peerId, query, context.timeoutNanos(PEER_TIMEOUT_MS))
+        GetActivityRequest request = query.toBuilder().setNoForward(true).build();
+        return peers.onBehalfOf(context)
+                .call(peerId, ClusterServiceGrpc.getGetActivityMethod(), request, context.timeoutNanos(PEER_TIMEOUT_MS))
                 .exceptionally(error ->
                         ActivityTotals.failed(peerId, Futures.failure(error).message()));
     }

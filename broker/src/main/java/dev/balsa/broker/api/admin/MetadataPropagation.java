@@ -1,9 +1,11 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.group.Peers;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,10 +19,14 @@ public final class MetadataPropagation {
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long POLL_INTERVAL_MS = 20;
 
+    /** No topic has an empty name, which keeps the response small. */
+    private static final GetMetadataRequest VERSION_REQUEST =
+            GetMetadataRequest.newBuilder().addTopics("").build();
+
     private final int brokerId;
     private final MetadataSource metadata;
     private final IntPredicate isAlive;
-    private final Peers peers;
+    private final PeerCalls peers;
     private final ScheduledExecutorService timer;
     private final MonotonicClock clock;
 
@@ -28,7 +34,7 @@ public final class MetadataPropagation {
             int brokerId,
             MetadataSource metadata,
             IntPredicate isAlive,
-            Peers peers,
+            PeerCalls peers,
             ScheduledExecutorService timer,
             MonotonicClock clock) {
         this.brokerId = brokerId;
@@ -54,14 +60,18 @@ public final class MetadataPropagation {
     }
 
     private void poll(int id, long version, long deadlineNanos, CompletableFuture<Boolean> applied) {
-        var _ = peers.metadataVersion(id, deadlineNanos - clock.nanos()).whenComplete((reached, _) -> {
-            boolean isApplied = reached != null && reached >= version;
-            if (isApplied || clock.nanos() - deadlineNanos >= 0 || timer.isShutdown()) {
-                applied.complete(isApplied);
-            } else {
-                var _ = timer.schedule(
-                        () -> poll(id, version, deadlineNanos, applied), POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
-            }
-        });
+        var _ = peers.call(
+                        id, MetadataServiceGrpc.getGetMetadataMethod(), VERSION_REQUEST, deadlineNanos - clock.nanos())
+                .whenComplete((reached, _) -> {
+                    boolean isApplied = reached != null && reached.getMetadataVersion() >= version;
+                    if (isApplied || clock.nanos() - deadlineNanos >= 0 || timer.isShutdown()) {
+                        applied.complete(isApplied);
+                    } else {
+                        var _ = timer.schedule(
+                                () -> poll(id, version, deadlineNanos, applied),
+                                POLL_INTERVAL_MS,
+                                TimeUnit.MILLISECONDS);
+                    }
+                });
     }
 }

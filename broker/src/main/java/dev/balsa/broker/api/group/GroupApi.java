@@ -22,6 +22,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
@@ -29,6 +30,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupLagSummary;
 import dev.balsa.proto.v1.GroupListing;
+import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
@@ -81,7 +83,7 @@ public final class GroupApi {
     private final GroupRouter router;
     private final KnownTopics topics;
     private final OffsetApi offsets;
-    private final Peers peers;
+    private final PeerCalls peers;
     private final MonotonicClock clock;
     private final AccessControl accessControl;
     private final Interception interception;
@@ -90,7 +92,7 @@ public final class GroupApi {
             GroupRouter router,
             KnownTopics topics,
             OffsetApi offsets,
-            Peers peers,
+            PeerCalls peers,
             MonotonicClock clock,
             AccessControl accessControl,
             Interception interception) {
@@ -310,8 +312,11 @@ public final class GroupApi {
             pages.clear();
             pages.add(local);
         }
-        remote.forEach((leaderId, partitions) ->
-                pages.add(orUnreachable(peers.listGroups(context, leaderId, query, timeoutNanos), partitions)));
+        ListGroupsRequest forwarded = query.toBuilder().setNoForward(true).build();
+        remote.forEach((leaderId, partitions) -> pages.add(orUnreachable(
+                peers.onBehalfOf(context)
+                        .call(leaderId, GroupServiceGrpc.getListGroupsMethod(), forwarded, timeoutNanos),
+                partitions)));
         return Futures.all(pages)
                 .thenApply(all -> merge(all, query))
                 .whenComplete((_, _) -> context.memory().releaseListing(pagesBytes));

@@ -7,7 +7,12 @@ import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupType;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.FindGroupTypeRequest;
+import dev.balsa.proto.internal.v1.FindGroupTypeResponse;
+import dev.balsa.proto.internal.v1.GroupPeerServiceGrpc;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,10 +22,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class GroupTypes {
     private final GroupRouter router;
-    private final Peers peers;
+    private final PeerCalls peers;
     private final MonotonicClock clock;
 
-    public GroupTypes(GroupRouter router, Peers peers, MonotonicClock clock) {
+    public GroupTypes(GroupRouter router, PeerCalls peers, MonotonicClock clock) {
         this.router = router;
         this.peers = peers;
         this.clock = clock;
@@ -47,8 +52,27 @@ public final class GroupTypes {
                                 + " has Kafka consumers; close them, or wait for their sessions to expire"));
     }
 
+    /** Serves the queries of other brokers. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(
+                GroupPeerServiceGrpc.getFindGroupTypeMethod(),
+                (call, request) -> findLocal(request.getGroup(), call.timeoutNanos())
+                        .thenApply(type -> FindGroupTypeResponse.newBuilder()
+                                .setIsConsumerGroup(type == GroupType.CONSUMER)
+                                .setHasShareMembers(type == GroupType.SHARE)
+                                .build()));
+    }
+
+    private CompletableFuture<GroupType> findAt(int brokerId, String group, long timeoutNanos) {
+        var request = FindGroupTypeRequest.newBuilder().setGroup(group).build();
+        return peers.call(brokerId, GroupPeerServiceGrpc.getFindGroupTypeMethod(), request, timeoutNanos)
+                .thenApply(found -> found.getIsConsumerGroup()
+                        ? GroupType.CONSUMER
+                        : found.getHasShareMembers() ? GroupType.SHARE : GroupType.NONE);
+    }
+
     /** Fails with {@code NOT_COORDINATOR} on any other broker than the coordinator. */
-    public CompletableFuture<GroupType> findLocal(String group, long timeoutNanos) {
+    private CompletableFuture<GroupType> findLocal(String group, long timeoutNanos) {
         return router.read(
                 group,
                 clock.nanos() + timeoutNanos,
@@ -61,7 +85,7 @@ public final class GroupTypes {
         }
         return findLocal(group, timeoutNanos)
                 .exceptionallyCompose(error -> Futures.cause(error) instanceof RedirectException redirect
-                        ? peers.groupType(redirect.brokerId(), group, timeoutNanos)
+                        ? findAt(redirect.brokerId(), group, timeoutNanos)
                         : CompletableFuture.failedFuture(error))
                 // A redirect would mislead the caller's client, whose request is not for the coordinator.
                 .exceptionallyCompose(error -> Futures.failure(error).reason().isRetriable()

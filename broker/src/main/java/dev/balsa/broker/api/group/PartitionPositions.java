@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.TimeLookups;
 import dev.balsa.broker.api.routing.Forwarding;
@@ -12,8 +13,15 @@ import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.proto.internal.v1.GetPositionsRequest;
+import dev.balsa.proto.internal.v1.GetPositionsResponse;
+import dev.balsa.proto.internal.v1.PositionQuery;
+import dev.balsa.proto.internal.v1.PositionResult;
+import dev.balsa.proto.internal.v1.PositionServiceGrpc;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
@@ -41,29 +49,34 @@ public final class PartitionPositions {
     public record Position(long logStartOffset, long highWatermark, long ageMs, long timestampOffset) {}
 
     private final PartitionRouter router;
-    private final Peers peers;
+    private final PeerCalls peers;
     private final InstantSource wallClock;
     private final MonotonicClock clock;
     /** All offset resets share one turn. */
     private final TimeLookups timeLookups = new TimeLookups();
 
-    public PartitionPositions(PartitionRouter router, Peers peers, InstantSource wallClock, MonotonicClock clock) {
+    public PartitionPositions(PartitionRouter router, PeerCalls peers, InstantSource wallClock, MonotonicClock clock) {
         this.router = router;
         this.peers = peers;
         this.wallClock = wallClock;
         this.clock = clock;
     }
 
-    /** Returns one result per query, in order. Partitions led by other brokers fail with {@code NOT_LEADER}. */
-    public CompletableFuture<List<Result<Position>>> findLocal(List<Query> queries, long timeoutNanos) {
-        return fanOut(queries, null, timeoutNanos);
+    /** Serves the queries of other brokers. Partitions that this broker does not lead fail with {@code NOT_LEADER}. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(PositionServiceGrpc.getGetPositionsMethod(), (call, request) -> {
+            List<Query> queries = request.getQueriesList().stream()
+                    .map(PartitionPositions::decode)
+                    .toList();
+            return fanOut(queries, null, call.timeoutNanos()).thenApply(PartitionPositions::encode);
+        });
     }
 
     /** Returns one result per query, in order, asking other brokers where necessary. */
     public CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
         // Peers get a shorter timeout, so that a slow one fails only its own partitions.
         Forwarding<List<Query>, Position> forwarding =
-                (leaderId, part, nanos) -> peers.positions(leaderId, part, nanos - nanos / 10);
+                (leaderId, part, nanos) -> findAt(leaderId, part, nanos - nanos / 10);
         return fanOut(queries, forwarding, Math.max(TimeUnit.MILLISECONDS.toNanos(1), deadlineNanos - clock.nanos()));
     }
 
@@ -81,6 +94,51 @@ public final class PartitionPositions {
             }
             return found;
         });
+    }
+
+    private CompletableFuture<List<Result<Position>>> findAt(int brokerId, List<Query> queries, long timeoutNanos) {
+        GetPositionsRequest.Builder request = GetPositionsRequest.newBuilder();
+        for (Query query : queries) {
+            PositionQuery.Builder message =
+                    request.addQueriesBuilder().setTarget(CommonMessages.target(query.partition()));
+            query.ageFromOffset().ifPresent(message::setAgeFromOffset);
+            query.timestampMs().ifPresent(message::setTimestampMs);
+        }
+        return peers.call(brokerId, PositionServiceGrpc.getGetPositionsMethod(), request.build(), timeoutNanos)
+                .thenApply(response -> response.getPositionsList().stream()
+                        .map(PartitionPositions::decode)
+                        .toList());
+    }
+
+    private static Query decode(PositionQuery query) {
+        return new Query(
+                CommonMessages.partition(query.getTarget()),
+                CommonMessages.optional(query.hasAgeFromOffset(), query.getAgeFromOffset()),
+                CommonMessages.optional(query.hasTimestampMs(), query.getTimestampMs()));
+    }
+
+    private static GetPositionsResponse encode(List<Result<Position>> results) {
+        GetPositionsResponse.Builder response = GetPositionsResponse.newBuilder();
+        for (Result<Position> result : results) {
+            PositionResult.Builder message = response.addPositionsBuilder();
+            result.match(
+                    position -> message.setLogStartOffset(position.logStartOffset())
+                            .setHighWatermark(position.highWatermark())
+                            .setAgeMs(position.ageMs())
+                            .setTimestampOffset(position.timestampOffset()),
+                    CommonMessages.into(message::setError));
+        }
+        return response.build();
+    }
+
+    private static Result<Position> decode(PositionResult message) {
+        return message.hasError()
+                ? CommonMessages.toResult(message.getError())
+                : new Result.Ok<>(new Position(
+                        message.getLogStartOffset(),
+                        message.getHighWatermark(),
+                        message.getAgeMs(),
+                        message.getTimestampOffset()));
     }
 
     private CompletableFuture<List<Result<Position>>> fanOut(

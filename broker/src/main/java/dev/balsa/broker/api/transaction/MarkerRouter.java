@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.transaction;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.Intermediaries;
@@ -10,8 +11,17 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
+import dev.balsa.proto.internal.v1.MarkerResult;
+import dev.balsa.proto.internal.v1.MarkerWrite;
+import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.WriteMarkersRequest;
+import dev.balsa.proto.internal.v1.WriteMarkersResponse;
+import dev.balsa.proto.v1.Delivery;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Routes transaction markers to the leaders of their participants, with one request per broker. Those that fail are
@@ -40,7 +51,7 @@ public final class MarkerRouter implements MarkerSender {
     private final KnownLeaders leaders;
     private final Replicas replicas;
     private final Coordinators groups;
-    private final TransactionPeers peers;
+    private final PeerCalls peers;
     private final Intermediaries intermediaries;
 
     public MarkerRouter(
@@ -49,7 +60,7 @@ public final class MarkerRouter implements MarkerSender {
             KnownLeaders leaders,
             Replicas replicas,
             Coordinators groups,
-            TransactionPeers peers,
+            PeerCalls peers,
             Intermediaries intermediaries) {
         this.intermediaries = intermediaries;
         this.brokerId = brokerId;
@@ -65,8 +76,23 @@ public final class MarkerRouter implements MarkerSender {
         return route(deliveries, this::deliver);
     }
 
+    /** Serves the markers of other brokers. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(TransactionPeerServiceGrpc.getWriteMarkersMethod(), (_, request) -> {
+            List<Delivery> deliveries =
+                    request.getMarkersList().stream().map(MarkerRouter::decode).toList();
+            List<CompletableFuture<Void>> written = request.getRelay()
+                    ? relay(deliveries)
+                    : deliveries.stream().map(this::writeLocally).toList();
+            return Futures.all(written.stream().map(MarkerRouter::result).toList())
+                    .thenApply(results -> WriteMarkersResponse.newBuilder()
+                            .addAllResults(results)
+                            .build());
+        });
+    }
+
     /** Like {@link #send}, for a coordinator that cannot reach the leaders. Uses no further intermediary. */
-    public List<CompletableFuture<Void>> relay(List<Delivery> deliveries) {
+    private List<CompletableFuture<Void>> relay(List<Delivery> deliveries) {
         return route(deliveries, (leaderId, remotes) -> finish(remotes, write(leaderId, remotes, false)));
     }
 
@@ -131,7 +157,17 @@ public final class MarkerRouter implements MarkerSender {
     private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes, boolean relay) {
         List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
         if (targetId != LeaderAddress.UNKNOWN_ID) {
-            return peers.writeMarkers(targetId, deliveries, relay, TIMEOUT_NANOS);
+            WriteMarkersRequest.Builder request =
+                    WriteMarkersRequest.newBuilder().setRelay(relay);
+            deliveries.forEach(delivery -> request.addMarkers(encode(delivery)));
+            return peers.call(
+                            targetId,
+                            TransactionPeerServiceGrpc.getWriteMarkersMethod(),
+                            request.build(),
+                            TIMEOUT_NANOS)
+                    .thenApply(response -> IntStream.range(0, deliveries.size())
+                            .mapToObj(index -> error(response.getResults(index)))
+                            .toList());
         }
         return Futures.all(deliveries.stream()
                 .map(delivery -> writeLocally(delivery)
@@ -155,7 +191,7 @@ public final class MarkerRouter implements MarkerSender {
     }
 
     /** Writes a marker if this broker leads its participant. The future completes once it is committed. */
-    public CompletableFuture<Void> writeLocally(Delivery delivery) {
+    private CompletableFuture<Void> writeLocally(Delivery delivery) {
         TransactionParticipant participant = replicas.find(delivery.participant());
         if (participant == null) {
             participant = groups.find(delivery.participant());
@@ -164,5 +200,38 @@ public final class MarkerRouter implements MarkerSender {
                 ? Futures.failed(
                         Failures.noLeader("broker " + brokerId + " has no replica of " + delivery.participant()))
                 : participant.writeMarker(delivery.marker());
+    }
+
+    private static MarkerWrite.Builder encode(Delivery delivery) {
+        TransactionMarker marker = delivery.marker();
+        return MarkerWrite.newBuilder()
+                .setParticipant(delivery.participant().value())
+                .setProducerId(marker.producerId())
+                .setProducerEpoch(marker.producerEpoch())
+                .setTransactionNumber(marker.transactionNumber())
+                .setCommit(marker.isCommit())
+                .setFencesEpoch(marker.fencesEpoch());
+    }
+
+    private static Delivery decode(MarkerWrite message) {
+        TransactionMarker marker = new TransactionMarker(
+                message.getProducerId(),
+                (short) message.getProducerEpoch(),
+                message.getTransactionNumber(),
+                message.getCommit(),
+                message.getFencesEpoch());
+        return new Delivery(new RaftGroupId(message.getParticipant()), marker);
+    }
+
+    private static CompletableFuture<MarkerResult> result(CompletableFuture<Void> written) {
+        return written.handle((_, thrown) -> thrown == null
+                ? MarkerResult.getDefaultInstance()
+                : MarkerResult.newBuilder()
+                        .setError(CommonMessages.toPartitionError(Futures.failure(thrown)))
+                        .build());
+    }
+
+    private static Optional<Failure> error(MarkerResult result) {
+        return result.hasError() ? Optional.of(CommonMessages.toFailure(result.getError())) : Optional.empty();
     }
 }

@@ -9,7 +9,12 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.RegisterParticipantsRequest;
+import dev.balsa.proto.internal.v1.RegisterParticipantsResponse;
+import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
@@ -25,12 +30,12 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     private static final long RETRY_MS = 50;
 
     private final TransactionRouter router;
-    private final TransactionPeers peers;
+    private final PeerCalls peers;
     private final Intermediaries intermediaries;
     private final MonotonicClock clock;
 
     public ParticipantRegistrar(
-            TransactionRouter router, TransactionPeers peers, Intermediaries intermediaries, MonotonicClock clock) {
+            TransactionRouter router, PeerCalls peers, Intermediaries intermediaries, MonotonicClock clock) {
         this.intermediaries = intermediaries;
         this.router = router;
         this.peers = peers;
@@ -46,11 +51,40 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
                 .exceptionallyCompose(thrown -> Futures.failed(forWrite(Futures.failure(thrown))));
     }
 
+    /** Serves the registrations of other brokers. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(TransactionPeerServiceGrpc.getRegisterParticipantsMethod(), (call, request) -> {
+            List<RaftGroupId> participants =
+                    request.getParticipantsList().stream().map(RaftGroupId::new).toList();
+            TransactionIdentity transaction = TransactionMessages.identity(request.getTransaction());
+            CompletableFuture<Long> registered = request.getRelay()
+                    ? relay(transaction, participants)
+                    : registerLocally(transaction, participants, call.timeoutNanos());
+            return registered.thenApply(number -> RegisterParticipantsResponse.newBuilder()
+                    .setTransactionNumber(number)
+                    .build());
+        });
+    }
+
+    private CompletableFuture<Long> send(
+            int brokerId, TransactionIdentity transaction, List<RaftGroupId> participants, boolean relay) {
+        RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
+                .setTransaction(TransactionMessages.message(transaction))
+                .setRelay(relay);
+        participants.forEach(participant -> request.addParticipants(participant.value()));
+        return peers.call(
+                        brokerId,
+                        TransactionPeerServiceGrpc.getRegisterParticipantsMethod(),
+                        request.build(),
+                        TIMEOUT_NANOS)
+                .thenApply(RegisterParticipantsResponse::getTransactionNumber);
+    }
+
     /** Registers the participants of a broker that cannot reach the coordinator. */
-    public CompletableFuture<Long> relay(TransactionIdentity transaction, List<RaftGroupId> participants) {
+    private CompletableFuture<Long> relay(TransactionIdentity transaction, List<RaftGroupId> participants) {
         return registerLocally(transaction, participants, TIMEOUT_NANOS)
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
-                        ? peers.register(redirect.brokerId(), transaction, participants, false, TIMEOUT_NANOS)
+                        ? send(redirect.brokerId(), transaction, participants, false)
                         : CompletableFuture.failedFuture(thrown));
     }
 
@@ -58,8 +92,8 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
             int coordinatorId, TransactionIdentity transaction, List<RaftGroupId> participants) {
         OptionalInt via = intermediaries.ifUnreachable(coordinatorId);
         return via.isPresent()
-                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
-                : peers.register(coordinatorId, transaction, participants, false, TIMEOUT_NANOS)
+                ? send(via.getAsInt(), transaction, participants, true)
+                : send(coordinatorId, transaction, participants, false)
                         .exceptionallyCompose(
                                 thrown -> retryIndirectly(thrown, coordinatorId, transaction, participants));
     }
@@ -72,7 +106,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
                 ? OptionalInt.empty()
                 : intermediaries.next(reason == ErrorReason.NOT_COORDINATOR ? LeaderAddress.UNKNOWN_ID : triedId);
         return via.isPresent()
-                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
+                ? send(via.getAsInt(), transaction, participants, true)
                 : CompletableFuture.failedFuture(thrown);
     }
 
@@ -82,7 +116,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     }
 
     /** Serves a registration if this broker coordinates the transaction, and returns the transaction number. */
-    public CompletableFuture<Long> registerLocally(
+    private CompletableFuture<Long> registerLocally(
             TransactionIdentity transaction, List<RaftGroupId> participants, long timeoutNanos) {
         var register = new TransactionRequest.Register(transaction, participants, false);
         return router.submit(register, clock.nanos() + timeoutNanos)

@@ -23,6 +23,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
@@ -30,6 +31,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.proto.v1.TransactionDescription;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -66,7 +68,7 @@ public final class TransactionApi {
 
     private final TransactionRouter router;
     private final MetadataSource metadata;
-    private final TransactionPeers peers;
+    private final PeerCalls peers;
     private final Executor executor;
     private final MonotonicClock clock;
     private final InstantSource wallClock;
@@ -77,7 +79,7 @@ public final class TransactionApi {
     public TransactionApi(
             TransactionRouter router,
             MetadataSource metadata,
-            TransactionPeers peers,
+            PeerCalls peers,
             Executor executor,
             MonotonicClock clock,
             InstantSource wallClock,
@@ -245,7 +247,15 @@ public final class TransactionApi {
                     .thenApplyAsync(state -> page(access, partition, state, query, filter), executor));
         }
         if (!localOnly) {
-            router.remoteLeaders().forEach(leader -> pages.add(peers.list(context, leader, query, timeoutNanos)));
+            ListTransactionsRequest forwarded =
+                    query.toBuilder().setNoForward(true).build();
+            router.remoteLeaders()
+                    .forEach(leader -> pages.add(peers.onBehalfOf(context)
+                            .call(
+                                    leader,
+                                    TransactionServiceGrpc.getListTransactionsMethod(),
+                                    forwarded,
+                                    timeoutNanos)));
         }
         pages.replaceAll(page -> page.exceptionally(_ -> ListTransactionsResponse.getDefaultInstance()));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {

@@ -9,7 +9,15 @@ import dev.balsa.broker.coordinator.transaction.TransactionsState;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.AbortUnfinishedRequest;
+import dev.balsa.proto.internal.v1.AbortUnfinishedResponse;
+import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
+import dev.balsa.proto.internal.v1.FindUnfinishedResponse;
+import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,53 +34,67 @@ public final class UnfinishedTransactions {
     /** A transaction that is open or has a pending marker. */
     public record Unfinished(String transactionalId, ProducerEpoch producer, long transactionNumber) {}
 
-    /** @param coveredPartitions the partitions of the transactions topic that were read */
-    public record Found(List<Unfinished> transactions, List<Integer> coveredPartitions) {}
-
     private final TransactionRouter router;
-    private final TransactionPeers peers;
+    private final PeerCalls peers;
     private final Executor executor;
     private final MonotonicClock clock;
 
     /** @param executor scans the states, which may take too long for an event loop */
-    public UnfinishedTransactions(
-            TransactionRouter router, TransactionPeers peers, Executor executor, MonotonicClock clock) {
+    public UnfinishedTransactions(TransactionRouter router, PeerCalls peers, Executor executor, MonotonicClock clock) {
         this.router = router;
         this.peers = peers;
         this.executor = executor;
         this.clock = clock;
     }
 
+    /** Serves the requests of all brokers, including this one. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(
+                TransactionPeerServiceGrpc.getFindUnfinishedMethod(),
+                (_, request) -> findLocally(Set.copyOf(request.getProducerIdsList())));
+        handlers.add(TransactionPeerServiceGrpc.getAbortUnfinishedMethod(), (_, request) -> abortLocally(request));
+    }
+
     /** Finds the transactions of these producers. Fails unless all coordinators respond. */
     CompletableFuture<List<Unfinished>> find(Set<Long> producerIds) {
         int partitions = router.partitions();
-        List<CompletableFuture<Found>> parts = new ArrayList<>(List.of(findLocally(producerIds)));
-        router.remoteLeaders().forEach(leader -> parts.add(peers.findUnfinished(leader, producerIds, TIMEOUT_NANOS)));
+        var request = FindUnfinishedRequest.newBuilder()
+                .addAllProducerIds(producerIds)
+                .build();
+        List<CompletableFuture<FindUnfinishedResponse>> parts = new ArrayList<>(List.of(findLocally(producerIds)));
+        router.remoteLeaders()
+                .forEach(leader -> parts.add(peers.call(
+                        leader, TransactionPeerServiceGrpc.getFindUnfinishedMethod(), request, TIMEOUT_NANOS)));
         return merge(parts)
-                .thenCompose(
-                        found -> partitions > 0 && found.coveredPartitions().size() == partitions
-                                ? CompletableFuture.completedFuture(found.transactions())
-                                : Futures.failed(Failures.noLeader("some transaction coordinators are unreachable")));
+                .thenCompose(found -> partitions > 0
+                                && Set.copyOf(found.getCoveredPartitionsList()).size() == partitions
+                        ? CompletableFuture.completedFuture(found.getTransactionsList().stream()
+                                .map(UnfinishedTransactions::decode)
+                                .toList())
+                        : Futures.failed(Failures.noLeader("some transaction coordinators are unreachable")));
     }
 
     /** Like {@link #find}, for the coordinators that this broker leads. */
-    public CompletableFuture<Found> findLocally(Set<Long> producerIds) {
+    private CompletableFuture<FindUnfinishedResponse> findLocally(Set<Long> producerIds) {
         return merge(router.localPartitions().stream()
                 .map(partition -> router.onReplica(
                                 partition, coordinator -> coordinator.read(clock.nanos() + TIMEOUT_NANOS))
-                        .thenApplyAsync(state -> new Found(scan(state, producerIds), List.of(partition)), executor))
+                        .thenApplyAsync(state -> encode(scan(state, producerIds), partition), executor))
                 .toList());
     }
 
     /** Has the coordinator abort the transaction. Completes with false if it has ended, with either outcome. */
     CompletableFuture<Boolean> abort(Unfinished transaction) {
         String name = transaction.transactionalId();
-        long number = transaction.transactionNumber();
+        var request = AbortUnfinishedRequest.newBuilder()
+                .setTransactionalId(name)
+                .setTransactionNumber(transaction.transactionNumber())
+                .build();
         return router.find(name)
                 .thenApply(coordinator -> coordinator.leader().leaderId())
-                .thenCompose(leaderId -> leaderId == router.brokerId()
-                        ? abortLocally(name, number)
-                        : peers.abortUnfinished(leaderId, name, number, TIMEOUT_NANOS))
+                .thenCompose(leaderId -> peers.call(
+                        leaderId, TransactionPeerServiceGrpc.getAbortUnfinishedMethod(), request, TIMEOUT_NANOS))
+                .thenApply(AbortUnfinishedResponse::getAborted)
                 .exceptionallyCompose(thrown -> {
                     // A hint to the coordinator would redirect a request that is meant for a partition's leader.
                     Failure failure = Futures.failure(thrown);
@@ -84,10 +106,13 @@ public final class UnfinishedTransactions {
     }
 
     /** Like {@link #abort}, if this broker is the coordinator. */
-    public CompletableFuture<Boolean> abortLocally(String transactionalId, long transactionNumber) {
-        var abort = new TransactionRequest.Abort(transactionalId, OptionalLong.of(transactionNumber));
+    private CompletableFuture<AbortUnfinishedResponse> abortLocally(AbortUnfinishedRequest request) {
+        var abort = new TransactionRequest.Abort(
+                request.getTransactionalId(), OptionalLong.of(request.getTransactionNumber()));
         return router.submit(abort, clock.nanos() + TIMEOUT_NANOS)
-                .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
+                .thenApply(reply -> AbortUnfinishedResponse.newBuilder()
+                        .setAborted(((TransactionReply.Done) reply).hasChanged())
+                        .build());
     }
 
     private static List<Unfinished> scan(TransactionsState state, Set<Long> producerIds) {
@@ -109,15 +134,32 @@ public final class UnfinishedTransactions {
         return found;
     }
 
-    private static CompletableFuture<Found> merge(List<CompletableFuture<Found>> parts) {
-        return Futures.all(parts)
-                .thenApply(all -> new Found(
-                        all.stream()
-                                .flatMap(part -> part.transactions().stream())
-                                .toList(),
-                        all.stream()
-                                .flatMap(part -> part.coveredPartitions().stream())
-                                .distinct()
-                                .toList()));
+    private static CompletableFuture<FindUnfinishedResponse> merge(
+            List<CompletableFuture<FindUnfinishedResponse>> parts) {
+        return Futures.all(parts).thenApply(all -> {
+            FindUnfinishedResponse.Builder merged = FindUnfinishedResponse.newBuilder();
+            all.forEach(merged::mergeFrom);
+            return merged.build();
+        });
+    }
+
+    private static FindUnfinishedResponse encode(List<Unfinished> transactions, int partition) {
+        FindUnfinishedResponse.Builder response =
+                FindUnfinishedResponse.newBuilder().addCoveredPartitions(partition);
+        for (Unfinished transaction : transactions) {
+            response.addTransactions(UnfinishedTransaction.newBuilder()
+                    .setTransactionalId(transaction.transactionalId())
+                    .setProducerId(transaction.producer().producerId())
+                    .setProducerEpoch(transaction.producer().epoch())
+                    .setTransactionNumber(transaction.transactionNumber()));
+        }
+        return response.build();
+    }
+
+    private static Unfinished decode(UnfinishedTransaction message) {
+        return new Unfinished(
+                message.getTransactionalId(),
+                new ProducerEpoch(message.getProducerId(), (short) message.getProducerEpoch()),
+                message.getTransactionNumber());
     }
 }

@@ -18,9 +18,8 @@ import java.util.UUID;
 final class RecoveryMessages {
     private RecoveryMessages() {}
 
-    static InspectBrokerResponse encode(String clusterId, long startId, BrokerInspection broker) {
+    static InspectBrokerResponse encode(long startId, BrokerInspection broker) {
         return InspectBrokerResponse.newBuilder()
-                .setClusterId(clusterId)
                 .setStartId(startId)
                 .setDirectory(encode(broker.directory()))
                 .setMetadataVersion(broker.metadataVersion())

@@ -41,7 +41,7 @@ public final class DiskMonitor {
             LogDirectories logs,
             MetadataSource metadata,
             Supplier<Set<Integer>> nodes,
-            EntrySource entries,
+            RepairPeers entries,
             Executor worker,
             MonotonicClock clock,
             Supplier<@Nullable String> stateFailure,

@@ -89,7 +89,7 @@ public final class HaltRecovery {
     private final AtomicLong rebuilds = new AtomicLong();
 
     /** Replicas start before the connections to other brokers exist. */
-    private volatile RebuildPeers peers = (_, _, _) -> CompletableFuture.completedFuture(new Outcome.NotLeader());
+    private volatile @Nullable RebuildPeers peers;
 
     private volatile boolean isClosed;
 
@@ -294,7 +294,8 @@ public final class HaltRecovery {
     private void requestRelease(Replica replica) {
         MetadataImage current = image.get();
         PartitionAssignment assignment = current.partition(replica.group);
-        if (assignment == null || !dependencies.isCaughtUp().getAsBoolean()) {
+        RebuildPeers others = peers;
+        if (others == null || assignment == null || !dependencies.isCaughtUp().getAsBoolean()) {
             refuse(replica, "this broker has not caught up with the metadata log");
             return;
         }
@@ -306,7 +307,7 @@ public final class HaltRecovery {
                 .map(ReplicaId::brokerId)
                 .filter(id -> id != dependencies.self().brokerId())
                 .distinct()
-                .map(id -> peers.release(id, replica.group, replica.lastCommitted)
+                .map(id -> others.release(id, replica.group, replica.lastCommitted)
                         .exceptionally(_ -> new Outcome.NotLeader()))
                 .toList();
         replica.isBusy = true;

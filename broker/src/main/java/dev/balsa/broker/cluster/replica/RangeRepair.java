@@ -35,7 +35,7 @@ public final class RangeRepair {
 
     private final LogDirectories store;
     private final Function<RaftGroupId, List<Integer>> peers;
-    private final EntrySource entries;
+    private final RepairPeers entries;
     private final Executor worker;
     private final MonotonicClock clock;
 
@@ -49,7 +49,7 @@ public final class RangeRepair {
     public RangeRepair(
             LogDirectories store,
             Function<RaftGroupId, List<Integer>> peers,
-            EntrySource entries,
+            RepairPeers entries,
             Executor worker,
             MonotonicClock clock) {
         this.store = store;
@@ -107,7 +107,7 @@ public final class RangeRepair {
             return CompletableFuture.completedFuture(null);
         }
         int broker = brokers.getFirst();
-        return entries.read(broker, group, range.firstIndex(), range.lastIndex())
+        return entries.readEntries(broker, group, range.firstIndex(), range.lastIndex())
                 .thenAcceptAsync(read -> overwrite(log, range, read, broker), worker)
                 .handle((_, thrown) -> Optional.ofNullable(thrown))
                 .thenComposeAsync(

@@ -1,12 +1,68 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease;
+import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
+import dev.balsa.proto.internal.v1.RebuildServiceGrpc;
+import dev.balsa.proto.internal.v1.ReleaseReplicaRequest;
+import dev.balsa.proto.internal.v1.ReleaseReplicaResponse;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.raft.runtime.RaftHost;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
-/** The other brokers, as a replica that needs a rebuild reaches them. Thread-safe and non-blocking. */
-public interface RebuildPeers {
+/** Releases the replicas that other brokers rebuild, and asks other brokers to release this one's. */
+public record RebuildPeers(ReplicaId self, PeerCalls peers) {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Serves the requests of other brokers, for the groups on this host. */
+    public static void serve(PeerHandlers handlers, RaftHost host) {
+        handlers.add(
+                RebuildServiceGrpc.getReleaseReplicaMethod(),
+                (_, request) -> releaseHere(host, request).thenApply(RebuildPeers::encode));
+    }
+
+    private static CompletableFuture<Outcome> releaseHere(RaftHost host, ReleaseReplicaRequest request) {
+        RaftGroup group = host.group(new RaftGroupId(request.getGroupId()));
+        UUID incarnation = new UUID(request.getIncarnationHigh(), request.getIncarnationLow());
+        return group == null
+                ? CompletableFuture.completedFuture(new Outcome.NotLeader())
+                : ReplicaRelease.release(
+                        group,
+                        new ReplicaId(request.getBrokerId(), incarnation),
+                        new EntryId(request.getCommitIndex(), request.getCommitTerm()));
+    }
+
     /** Runs {@link ReplicaRelease#release} for this broker's replica on another broker. Fails after a timeout. */
-    CompletableFuture<ReplicaRelease.Outcome> release(int brokerId, RaftGroupId group, EntryId lastCommitted);
+    CompletableFuture<Outcome> release(int brokerId, RaftGroupId group, EntryId lastCommitted) {
+        ReleaseReplicaRequest request = ReleaseReplicaRequest.newBuilder()
+                .setGroupId(group.value())
+                .setBrokerId(self.brokerId())
+                .setIncarnationHigh(self.incarnation().getMostSignificantBits())
+                .setIncarnationLow(self.incarnation().getLeastSignificantBits())
+                .setCommitIndex(lastCommitted.index())
+                .setCommitTerm(lastCommitted.term())
+                .build();
+        return peers.call(brokerId, RebuildServiceGrpc.getReleaseReplicaMethod(), request, TIMEOUT_NANOS)
+                .thenApply(RebuildPeers::decode);
+    }
+
+    private static ReleaseReplicaResponse encode(Outcome outcome) {
+        return ReleaseReplicaResponse.newBuilder()
+                .setReleased(outcome instanceof Outcome.Released)
+                .setRefusal(outcome instanceof Outcome.Refused(String reason) ? reason : "")
+                .build();
+    }
+
+    private static Outcome decode(ReleaseReplicaResponse response) {
+        if (response.getReleased()) {
+            return new Outcome.Released();
+        }
+        return response.getRefusal().isEmpty() ? new Outcome.NotLeader() : new Outcome.Refused(response.getRefusal());
+    }
 }

@@ -15,7 +15,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.StatusRuntimeException;
 import java.util.Set;
 
 /** Charges every call to the request budget, and rejects excess calls, long polls first. */
@@ -56,8 +55,7 @@ public final class CallLimiter implements ServerInterceptor {
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
         tracer.memory().setPriority(priority(method));
         if (callBytes > 0 && !tracer.memory().reserve(callBytes)) {
-            reject(call, throttled("too many calls are open at this broker, or on this connection"));
-            return new ServerCall.Listener<>() {};
+            return GrpcErrors.reject(call, throttled("too many calls are open at this broker, or on this connection"));
         }
         call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
         if (!includes(hot, method)) {
@@ -89,11 +87,5 @@ public final class CallLimiter implements ServerInterceptor {
                 .failure(
                         ErrorReason.THROTTLED, reason + "; nothing was done, retry shortly with fewer concurrent calls")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);
-    }
-
-    static void reject(ServerCall<?, ?> call, Failure failure) {
-        StatusRuntimeException error = GrpcErrors.toException(failure);
-        Metadata trailers = error.getTrailers();
-        call.close(error.getStatus(), trailers == null ? new Metadata() : trailers);
     }
 }

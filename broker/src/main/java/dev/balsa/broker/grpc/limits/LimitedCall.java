@@ -75,6 +75,6 @@ final class LimitedCall<Q, R> extends ForwardingServerCall.SimpleForwardingServe
     }
 
     void fail(Failure failure) {
-        CallLimiter.reject(this, failure);
+        GrpcErrors.reject(this, failure);
     }
 }

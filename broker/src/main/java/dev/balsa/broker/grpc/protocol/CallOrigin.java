@@ -2,10 +2,10 @@ package dev.balsa.broker.grpc.protocol;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.security.ClientIdentity;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.GrpcChannels;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
+import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -85,8 +85,8 @@ public record CallOrigin(String host, String listener, String clientId) {
         return headers.containsKey(PRINCIPAL);
     }
 
-    /** Returns a channel whose calls the other broker serves as if this client had sent them. */
-    public static Channel onBehalfOf(RequestContext client, Channel channel) {
+    /** Returns an interceptor for calls that the other broker serves as if this client had sent them. */
+    public static ClientInterceptor onBehalfOf(ClientIdentity client) {
         Metadata headers = new Metadata();
         headers.put(PRINCIPAL, client.principal().name().getBytes(StandardCharsets.UTF_8));
         headers.put(CREDENTIAL_ID, Long.toString(client.principal().credentialId()));
@@ -95,7 +95,7 @@ public record CallOrigin(String host, String listener, String clientId) {
         if (!client.clientId().isEmpty()) {
             headers.put(GrpcChannels.CLIENT_ID, shortened(client.clientId()).getBytes(StandardCharsets.UTF_8));
         }
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+        return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
     private static String clientId(Metadata headers) {

@@ -3,20 +3,18 @@ package dev.balsa.broker.grpc.protocol;
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
-import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.proto.v1.LeaderHint;
-import dev.balsa.proto.v1.PartitionError;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -98,27 +96,11 @@ public final class GrpcErrors {
         };
     }
 
-    /**
-     * The inverse of {@link CommonMessages#toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an
-     * unknown outcome.
-     */
-    public static Failure toFailure(PartitionError error) {
-        ErrorReason reason = ErrorReason.named(error.getReason()).orElse(ErrorReason.INTERNAL);
-        LeaderHint hint = error.getLeader();
-        return new Failure(
-                reason,
-                error.getMessage(),
-                error.getDefinitelyNotWritten() && reason.isDefinite(),
-                error.hasLeader()
-                        ? new LeaderAddress(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch())
-                        : null,
-                error.getRetryAfterMs(),
-                error.getMetadataMap());
-    }
-
-    /** Wraps {@link #toFailure}. */
-    public static <T> Result<T> toResult(PartitionError error) {
-        return new Result.Failed<>(toFailure(error));
+    /** Ends a call in an interceptor, and returns the listener that ignores the call's events. */
+    public static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, Failure failure) {
+        StatusRuntimeException rejection = toException(failure);
+        call.close(rejection.getStatus(), Objects.requireNonNull(rejection.getTrailers()));
+        return new ServerCall.Listener<>() {};
     }
 
     /** Maps a failed call to another broker. The outcome of a write is unknown unless that broker reported it. */

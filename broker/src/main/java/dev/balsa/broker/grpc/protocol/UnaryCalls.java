@@ -1,6 +1,5 @@
 package dev.balsa.broker.grpc.protocol;
 
-import dev.balsa.broker.api.Timeouts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Context;
@@ -15,11 +14,6 @@ import org.jspecify.annotations.Nullable;
 /** Adapts unary gRPC calls to futures. */
 public final class UnaryCalls {
     private UnaryCalls() {}
-    /** The processing time available to the call whose handler is running on this thread. */
-    public static long timeoutNanos() {
-        return Timeouts.effectiveNanos(
-                Timeouts.DEFAULT_MS, remainingNanos(Context.current().getDeadline()));
-    }
 
     public static long remainingNanos(@Nullable Deadline deadline) {
         return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);

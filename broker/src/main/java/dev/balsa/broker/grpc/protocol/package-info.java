@@ -1,7 +1,4 @@
-/**
- * Error mapping, common messages and unary call handling, shared by the client-facing and the broker-to-broker
- * gRPC services.
- */
+/** Error mapping, call headers and unary call handling, shared by the client-facing and the broker-to-broker calls. */
 @NullMarked
 package dev.balsa.broker.grpc.protocol;
 

@@ -20,6 +20,7 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.QueueAdminTarget;
 import dev.balsa.proto.v1.CreateQueueRequest;
 import dev.balsa.proto.v1.CreateQueueResponse;
 import dev.balsa.proto.v1.DeleteQueueRequest;
@@ -168,13 +169,13 @@ public final class QueueAdminApi {
                 .thenComposeAsync(
                         offsets -> {
                             SortedMap<Integer, QueueReset> results = new TreeMap<>();
-                            List<QueuePartitions.Target> targets = new ArrayList<>();
+                            List<QueueAdminTarget> targets = new ArrayList<>();
                             for (int i = 0; i < numbers.size(); i++) {
                                 int number = numbers.get(i);
                                 offsets.get(i)
                                         .match(
-                                                offset -> targets.add(
-                                                        new QueuePartitions.Target(queue.id(), number, offset)),
+                                                offset ->
+                                                        targets.add(QueuePartitions.target(queue.id(), number, offset)),
                                                 CommonMessages.into(error -> results.put(
                                                         number,
                                                         QueueReset.newBuilder()
@@ -303,10 +304,9 @@ public final class QueueAdminApi {
         } catch (FailureException e) {
             return CompletableFuture.failedFuture(e);
         }
-        List<QueuePartitions.Target> targets = queues.stream()
+        List<QueueAdminTarget> targets = queues.stream()
                 .flatMap(queue -> image.topicOf(queue).partitions().stream()
-                        .map(partition ->
-                                new QueuePartitions.Target(queue.id(), partition.partition(), /* offset= */ 0)))
+                        .map(partition -> QueuePartitions.target(queue.id(), partition.partition(), /* offset= */ 0)))
                 .toList();
         return partitions
                 .describe(targets, isDetailed, context.timeoutNanos(DESCRIBE_TIMEOUT_MS))

@@ -175,7 +175,7 @@ public final class QueueApi {
     }
 
     /** Serves {@link DeliveryPeers#acquire}. The other broker meters the client. */
-    public CompletableFuture<ReceiveResponse> acquireForPeer(long queueId, OptionalInt partition, Demand demand) {
+    CompletableFuture<ReceiveResponse> acquireForPeer(long queueId, OptionalInt partition, Demand demand) {
         return routes.find(queueId)
                 .thenCompose(route -> accessControl.serve(demand.context(), access -> {
                     mayRead(route.group(), route.topic()).verify(access);
@@ -188,7 +188,7 @@ public final class QueueApi {
     }
 
     /** Serves {@link DeliveryPeers#watch}. */
-    public CompletableFuture<?> watchForPeer(RequestContext context, long queueId, int waitMs) {
+    CompletableFuture<?> watchForPeer(RequestContext context, long queueId, int waitMs) {
         return routes.find(queueId).thenCompose(route -> {
             CompletableFuture<Boolean> watch = route.watch(waitMs);
             context.onCancel(() -> watch.cancel(false));
@@ -197,7 +197,7 @@ public final class QueueApi {
     }
 
     /** Serves {@link DeliveryPeers#undo}. */
-    public CompletableFuture<?> undoForPeer(long queueId, List<Delivery> deliveries) {
+    CompletableFuture<?> undoForPeer(long queueId, List<Delivery> deliveries) {
         return routes.find(queueId).thenCompose(route -> route.undo(deliveries, false));
     }
 

@@ -1,13 +1,58 @@
 package dev.balsa.broker.queue.api;
 
+import dev.balsa.broker.api.routing.ControllerPeers;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.peer.PeerHandlers;
+import dev.balsa.proto.internal.v1.AddQueueRequest;
+import dev.balsa.proto.internal.v1.AddQueueResponse;
+import dev.balsa.proto.internal.v1.QueueAdminPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.RemoveQueuesRequest;
+import dev.balsa.proto.internal.v1.RemoveQueuesResponse;
+import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** The requests about queues to the active controller. Each can be repeated. Thread-safe and non-blocking. */
-public interface QueueController {
-    /** Completes with false if the queue existed. */
-    CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets);
+/**
+ * Sends the requests about queues to the active controller, and serves them while this broker is that controller. Each
+ * can be repeated. Thread-safe and non-blocking.
+ */
+public record QueueController(ControllerPeers active, Controller local, MonotonicClock clock) {
+    /** Serves the requests of all brokers, including this one. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(QueueAdminPeerServiceGrpc.getAddQueueMethod(), (call, request) -> {
+            var create = new ControllerCommand.CreateQueue(
+                    request.getGroup(),
+                    new UUID(request.getTopicIdHigh(), request.getTopicIdLow()),
+                    request.getStartOffsetsList());
+            return local.submit(create, clock.nanos() + call.timeoutNanos())
+                    .thenApply(reply -> AddQueueResponse.newBuilder()
+                            .setCreated(reply.result() instanceof CommandResult.QueuesChanged(int count) && count > 0)
+                            .build());
+        });
+        handlers.add(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), (call, request) -> {
+            var delete = new ControllerCommand.DeleteQueues(request.getQueueIdsList());
+            return local.submit(delete, clock.nanos() + call.timeoutNanos())
+                    .thenApply(_ -> RemoveQueuesResponse.getDefaultInstance());
+        });
+    }
 
-    CompletableFuture<?> deleteQueues(List<Long> queueIds);
+    /** Completes with false if the queue existed. */
+    CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets) {
+        AddQueueRequest request = AddQueueRequest.newBuilder()
+                .setGroup(group)
+                .setTopicIdHigh(topicId.getMostSignificantBits())
+                .setTopicIdLow(topicId.getLeastSignificantBits())
+                .addAllStartOffsets(startOffsets)
+                .build();
+        return active.call(QueueAdminPeerServiceGrpc.getAddQueueMethod(), request)
+                .thenApply(AddQueueResponse::getCreated);
+    }
+
+    CompletableFuture<?> deleteQueues(List<Long> queueIds) {
+        var request = RemoveQueuesRequest.newBuilder().addAllQueueIds(queueIds).build();
+        return active.call(QueueAdminPeerServiceGrpc.getRemoveQueuesMethod(), request);
+    }
 }

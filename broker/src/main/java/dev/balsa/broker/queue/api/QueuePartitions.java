@@ -13,8 +13,16 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.peer.PeerCalls;
+import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.queue.leader.QueueStats;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.DescribeQueuePartitionsRequest;
+import dev.balsa.proto.internal.v1.DescribeQueuePartitionsResponse;
+import dev.balsa.proto.internal.v1.QueueAdminPeerServiceGrpc;
+import dev.balsa.proto.internal.v1.QueueAdminTarget;
+import dev.balsa.proto.internal.v1.ResetQueuePartitionsRequest;
+import dev.balsa.proto.internal.v1.ResetQueuePartitionsResponse;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.QueueCounts;
 import dev.balsa.proto.v1.QueuePartition;
@@ -38,55 +46,79 @@ import org.jspecify.annotations.Nullable;
  * may hold an error. The caller authorizes the request. Thread-safe and non-blocking.
  */
 public final class QueuePartitions {
-    /** @param offset the new start offset of a reset */
-    public record Target(long queueId, int partition, long offset) {}
-
-    /** Calls the same methods on another broker, which does not forward them. */
-    public interface Leaders {
-        CompletableFuture<List<QueuePartition>> describe(
-                int brokerId, List<Target> targets, boolean isLinearizable, long timeoutNanos);
-
-        CompletableFuture<List<QueueReset>> reset(
-                int brokerId, List<Target> targets, boolean validateOnly, long timeoutNanos);
-    }
 
     private final MetadataSource metadata;
     private final PartitionRouter router;
     private final ScheduledExecutorService timer;
-    private final @Nullable Leaders leaders;
+    private final PeerCalls peers;
 
-    /** @param leaders null to serve only the partitions that this broker leads */
     public QueuePartitions(
-            MetadataSource metadata,
-            PartitionRouter router,
-            ScheduledExecutorService timer,
-            @Nullable Leaders leaders) {
+            MetadataSource metadata, PartitionRouter router, ScheduledExecutorService timer, PeerCalls peers) {
         this.metadata = metadata;
         this.router = router;
         this.timer = timer;
-        this.leaders = leaders;
+        this.peers = peers;
+    }
+
+    /** Serves other brokers, for the partitions that this one leads. */
+    public void serve(PeerHandlers handlers) {
+        handlers.add(
+                QueueAdminPeerServiceGrpc.getDescribeQueuePartitionsMethod(),
+                (call, request) -> describe(
+                                request.getTargetsList(), request.getLinearizable(), call.timeoutNanos(), null)
+                        .thenApply(results -> DescribeQueuePartitionsResponse.newBuilder()
+                                .addAllPartitions(results)
+                                .build()));
+        handlers.add(
+                QueueAdminPeerServiceGrpc.getResetQueuePartitionsMethod(),
+                (call, request) -> reset(request.getTargetsList(), request.getValidateOnly(), call.timeoutNanos(), null)
+                        .thenApply(results -> ResetQueuePartitionsResponse.newBuilder()
+                                .addAllPartitions(results)
+                                .build()));
+    }
+
+    /** @param offset the new start offset of a reset */
+    static QueueAdminTarget target(long queueId, int partition, long offset) {
+        return QueueAdminTarget.newBuilder()
+                .setQueueId(queueId)
+                .setPartition(partition)
+                .setOffset(offset)
+                .build();
     }
 
     /** @param isLinearizable false leaves quiescent partitions asleep */
-    public CompletableFuture<List<QueuePartition>> describe(
-            List<Target> targets, boolean isLinearizable, long timeoutNanos) {
+    CompletableFuture<List<QueuePartition>> describe(
+            List<QueueAdminTarget> targets, boolean isLinearizable, long timeoutNanos) {
+        return describe(targets, isLinearizable, timeoutNanos, (leaderId, part, nanos) -> {
+            var request = DescribeQueuePartitionsRequest.newBuilder()
+                    .addAllTargets(part)
+                    .setLinearizable(isLinearizable)
+                    .build();
+            return peers.call(leaderId, QueueAdminPeerServiceGrpc.getDescribeQueuePartitionsMethod(), request, nanos)
+                    .thenApply(response -> results(response.getPartitionsList()));
+        });
+    }
+
+    private CompletableFuture<List<QueuePartition>> describe(
+            List<QueueAdminTarget> targets,
+            boolean isLinearizable,
+            long timeoutNanos,
+            @Nullable Forwarding<List<QueueAdminTarget>, QueuePartition> forwarding) {
         Map<RaftGroupId, CompletableFuture<Map<Long, QueueStats>>> samples = new HashMap<>();
         return fanOut(
                 targets,
                 timeoutNanos,
                 (target, replica) -> isLinearizable
-                        ? replica.queues().describe(target.queueId())
+                        ? replica.queues().describe(target.getQueueId())
                         : samples.computeIfAbsent(replica.group(), _ -> sample(replica))
-                                .thenCompose(all -> Optional.ofNullable(all.get(target.queueId()))
+                                .thenCompose(all -> Optional.ofNullable(all.get(target.getQueueId()))
                                         .map(CompletableFuture::completedFuture)
                                         .orElseGet(() -> Futures.failed(
                                                 Failures.noLeader("the partition's leader is changing")))),
-                leaders == null
-                        ? null
-                        : (id, part, nanos) -> results(leaders.describe(id, part, isLinearizable, nanos)),
+                forwarding,
                 QueuePartitions::description,
                 (target, error) -> QueuePartition.newBuilder()
-                        .setPartition(target.partition())
+                        .setPartition(target.getPartition())
                         .setError(error)
                         .build());
     }
@@ -97,30 +129,45 @@ public final class QueuePartitions {
                 .thenApply(all -> all.stream().collect(Collectors.toMap(QueueStats::queueId, stats -> stats)));
     }
 
-    public CompletableFuture<List<QueueReset>> reset(List<Target> targets, boolean validateOnly, long timeoutNanos) {
+    CompletableFuture<List<QueueReset>> reset(List<QueueAdminTarget> targets, boolean validateOnly, long timeoutNanos) {
+        return reset(targets, validateOnly, timeoutNanos, (leaderId, part, nanos) -> {
+            var request = ResetQueuePartitionsRequest.newBuilder()
+                    .addAllTargets(part)
+                    .setValidateOnly(validateOnly)
+                    .build();
+            return peers.call(leaderId, QueueAdminPeerServiceGrpc.getResetQueuePartitionsMethod(), request, nanos)
+                    .thenApply(response -> results(response.getPartitionsList()));
+        });
+    }
+
+    private CompletableFuture<List<QueueReset>> reset(
+            List<QueueAdminTarget> targets,
+            boolean validateOnly,
+            long timeoutNanos,
+            @Nullable Forwarding<List<QueueAdminTarget>, QueueReset> forwarding) {
         return fanOut(
                 targets,
                 timeoutNanos,
-                (target, replica) -> replica.queues().reset(target.queueId(), target.offset(), validateOnly),
-                leaders == null ? null : (id, part, nanos) -> results(leaders.reset(id, part, validateOnly, nanos)),
+                (target, replica) -> replica.queues().reset(target.getQueueId(), target.getOffset(), validateOnly),
+                forwarding,
                 (target, moved) -> QueueReset.newBuilder()
-                        .setPartition(target.partition())
+                        .setPartition(target.getPartition())
                         .setOldStartOffset(moved.oldStartOffset())
                         .setNewStartOffset(moved.newStartOffset())
                         .build(),
                 (target, error) -> QueueReset.newBuilder()
-                        .setPartition(target.partition())
+                        .setPartition(target.getPartition())
                         .setError(error)
                         .build());
     }
 
     private <V, M> CompletableFuture<List<M>> fanOut(
-            List<Target> targets,
+            List<QueueAdminTarget> targets,
             long timeoutNanos,
-            BiFunction<Target, PartitionReplica, CompletableFuture<V>> local,
-            @Nullable Forwarding<List<Target>, M> forwarding,
-            BiFunction<Target, V, M> toMessage,
-            BiFunction<Target, PartitionError, M> toError) {
+            BiFunction<QueueAdminTarget, PartitionReplica, CompletableFuture<V>> local,
+            @Nullable Forwarding<List<QueueAdminTarget>, M> forwarding,
+            BiFunction<QueueAdminTarget, V, M> toMessage,
+            BiFunction<QueueAdminTarget, PartitionError, M> toError) {
         List<CompletableFuture<V>> calls = new ArrayList<>();
         CompletableFuture<List<Result<M>>> all =
                 router.fanOut(targets, this::route, forwarding, timeoutNanos, (target, replica, onValue, onFailure) -> {
@@ -137,7 +184,7 @@ public final class QueuePartitions {
         return all.thenApply(results -> {
             timeout.cancel(false);
             List<M> messages = new ArrayList<>();
-            for (Target target : targets) {
+            for (QueueAdminTarget target : targets) {
                 results.get(messages.size())
                         .match(messages::add, CommonMessages.into(error -> messages.add(toError.apply(target, error))));
             }
@@ -152,23 +199,22 @@ public final class QueuePartitions {
         calls.forEach(call -> call.completeExceptionally(timeout));
     }
 
-    private PartitionRouter.Target route(Target target) {
+    private PartitionRouter.Target route(QueueAdminTarget target) {
         MetadataImage image = metadata.image();
-        QueueImage queue = image.queues().get(target.queueId());
+        QueueImage queue = image.queues().get(target.getQueueId());
         return queue == null
                 ? new PartitionRouter.Target.Unavailable(
                         Failures.noLeader("the queue has just been created or deleted"))
-                : router.route(new PartitionId(image.topicOf(queue).name(), target.partition()));
+                : router.route(new PartitionId(image.topicOf(queue).name(), target.getPartition()));
     }
 
-    private static <M> CompletableFuture<List<Result<M>>> results(CompletableFuture<List<M>> messages) {
-        return messages.thenApply(
-                all -> all.stream().<Result<M>>map(Result.Ok::new).toList());
+    private static <M> List<Result<M>> results(List<M> messages) {
+        return messages.stream().<Result<M>>map(Result.Ok::new).toList();
     }
 
-    private static QueuePartition description(Target target, QueueStats stats) {
+    private static QueuePartition description(QueueAdminTarget target, QueueStats stats) {
         return QueuePartition.newBuilder()
-                .setPartition(target.partition())
+                .setPartition(target.getPartition())
                 .setStartOffset(stats.startOffset())
                 .setEndOffset(stats.endOffset())
                 .setLeaderEpoch(stats.leaderEpoch())

@@ -161,7 +161,7 @@ public final class ShareFetchApi {
     }
 
     /** Serves {@link LastDeliveries.Peers#pause}. */
-    public CompletableFuture<Boolean> pauseForPeer(MemberPause request) {
+    CompletableFuture<Boolean> pauseForPeer(MemberPause request) {
         return Futures.of(() -> dependencies.lastDeliveries().onPause(request));
     }
 

@@ -3,6 +3,9 @@ package dev.balsa.broker.cluster.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.grpc.GrpcPeerCalls;
+import dev.balsa.broker.grpc.PeerServices;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
@@ -15,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +39,7 @@ class DiskMonitorTest {
                     logs,
                     () -> MetadataImage.EMPTY,
                     Set::of,
-                    (_, _, _, _) -> CompletableFuture.failedFuture(new IOException("no peers")),
+                    new RepairPeers(new GrpcPeerCalls(new PeerServices(new BrokerIdentity("c", 1)), _ -> null)),
                     Runnable::run,
                     System::nanoTime,
                     state::get,
