@@ -13,7 +13,7 @@ from unittest import mock
 
 import balsa
 from balsa import BalsaError, EndOffsetMismatchError, GroupOffsets, Record, TopicPartition, aio
-from harness import PATIENCE, equal
+from harness import TEST_TIMEOUT, equal
 from queues import counts
 from suite import numbers
 
@@ -26,7 +26,7 @@ def asynchronous(test):
         with ThreadPoolExecutor() as executor:
             loop.set_default_executor(executor)
         loop.set_exception_handler(lambda _, context: errors.append(context))
-        await asyncio.wait_for(test(t), PATIENCE)
+        await asyncio.wait_for(test(t), TEST_TIMEOUT)
         equal(errors, [])
 
     return functools.wraps(test)(lambda t: asyncio.run(run(t)))
@@ -81,7 +81,7 @@ def holding(client, method):
         assert threading.current_thread() is not loop_thread
         if type(request).__name__ == f"{method}Request":
             reached.set()
-            assert released.wait(PATIENCE)
+            assert released.wait(TEST_TIMEOUT)
         return start(request, *arguments, **options)
 
     with mock.patch.object(cluster, "start", hold):
@@ -108,7 +108,7 @@ async def test_poll_and_iteration_cancelled_at_any_wait_lose_and_commit_nothing(
         records, offsets, points = aiter(consumer), [], itertools.cycle(range(9))
 
         async def poll():
-            return (await consumer.poll(PATIENCE, 1))[0]
+            return (await consumer.poll(TEST_TIMEOUT, 1))[0]
 
         while len(offsets) < 40:
             result = await cancel_at(poll() if len(offsets) < 20 else anext(records), next(points))
@@ -139,7 +139,7 @@ async def test_record_of_a_cancelled_loop_body_is_returned_again(t):
         task = asyncio.create_task(process())
         await stuck.wait()
         await cancel(task)
-        equal((await consumer.poll(PATIENCE))[0].offset, 3)
+        equal((await consumer.poll(TEST_TIMEOUT))[0].offset, 3)
     equal(t.committed(), {0: 3})
 
 
@@ -149,7 +149,7 @@ async def test_cancelled_commit_and_close_cover_no_later_record(t):
     t.fill(numbers(0, 10))
     async with consumer_of(t) as consumer:
         await consumer.subscribe(t.name)
-        await consumer.poll(PATIENCE, 1)
+        await consumer.poll(TEST_TIMEOUT, 1)
         with holding(consumer, "CommitOffsets") as reached:
             first = asyncio.create_task(consumer.commit())
             await until(reached)
@@ -158,7 +158,7 @@ async def test_cancelled_commit_and_close_cover_no_later_record(t):
             await raised(asyncio.wait_for(asyncio.create_task(consumer.poll()), 0.01), asyncio.TimeoutError)
         await second
         equal(t.committed(), {0: 1})
-        equal([(await consumer.poll(PATIENCE, 1))[0].offset for _ in range(2)], [1, 2])
+        equal([(await consumer.poll(TEST_TIMEOUT, 1))[0].offset for _ in range(2)], [1, 2])
         with holding(consumer, "CommitOffsets"):
             equal(await cancel_at(consumer.close(), 0), None)
         equal((await raised(consumer.poll())).reason, "CLOSED")
@@ -282,7 +282,7 @@ async def test_one_of_concurrent_appends_wins_also_after_a_cancelled_one(t):
 async def test_cancelled_call_stops_retrying(_):
     async with aio.Consumer("127.0.0.1:1", group="unreachable", auto_commit_interval=None) as consumer:
         with holding(consumer, "CommitOffsets") as reached:
-            task = asyncio.create_task(consumer.commit({TopicPartition("t", 0): 0}, timeout=2 * PATIENCE))
+            task = asyncio.create_task(consumer.commit({TopicPartition("t", 0): 0}, timeout=2 * TEST_TIMEOUT))
             await until(reached)
             await cancel(task)
         equal(await consumer.assignment(), set())
@@ -307,7 +307,7 @@ async def test_queue_handler_that_exits_spares_the_others(t):
     async with queue_of(t, aio) as queue:
         with contextlib.suppress(SystemExit):
             await queue.work(handle, concurrency=2)
-        (again,) = await queue.receive(2, wait=PATIENCE)
+        (again,) = await queue.receive(2, wait=TEST_TIMEOUT)
     equal((again.record.value, again.delivery_count, counts(t).accepted), (b"exit", 2, 1))
 
 
@@ -319,7 +319,7 @@ async def test_queue_worker_frees_records_while_its_event_loop_is_blocked(t):
 
     async def handle(_):
         while len(freed) < 3:
-            freed.extend(other.receive(3, wait=PATIENCE))
+            freed.extend(other.receive(3, wait=TEST_TIMEOUT))
         working.cancel()
 
     with queue_of(t, balsa) as other:
@@ -343,5 +343,5 @@ async def main():
     await asyncio.sleep(0)
 asyncio.run(main())
 """
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TEST_TIMEOUT)
     equal(t.end_offset(), 1)

@@ -61,10 +61,10 @@ class Failover:
         else:
             producers = {driver.language: driver.create("producer", **options)}
         keys = {source: keys_of(source) for source in producers}
-        for turn in itertools.count():
+        for iteration in itertools.count():
             # Several records per key are in flight, so that a retry could reorder them.
             for source, producer in producers.items():
-                entries = [(key, turn * 3 + step) for step in range(3) for key in keys[source]]
+                entries = [(key, iteration * 3 + step) for step in range(3) for key in keys[source]]
                 positions = producer.write([record(TOPIC, f"{number:<200}", key) for key, number in entries])
                 with self.lock:
                     equal(self.acknowledged.keys() & positions, set())
@@ -143,8 +143,8 @@ class Failover:
             writing = [pool.submit(self.write, driver) for driver in writers]
             self.tasks = writing + [pool.submit(self.read, driver) for driver in readers]
             survivors = {1, 2, 3}
-            for turn in range(KILLS):
-                if turn > 0:
+            for iteration in range(KILLS):
+                if iteration > 0:
                     # On a small machine, the load would starve the starting broker.
                     self.paused = True
                     self.cluster.restart_killed()
@@ -156,7 +156,7 @@ class Failover:
                 survivors.discard(victim)
                 print(f"  killing broker {victim}, the leader of {leaders[victim]} partitions", flush=True)
                 self.cluster.kill(victim)
-                self.rejoin.update(languages[turn::KILLS])
+                self.rejoin.update(languages[iteration::KILLS])
                 self.await_progress(languages)
             self.stop_writing.set()
             self.wait(lambda: all(task.done() for task in writing), "the producers finish")
@@ -212,7 +212,7 @@ class RackReader:
     def __init__(self, cluster, admin, driver):
         self.cluster = cluster
         self.topic = f"rack-{driver.language}"
-        self.turns = itertools.count()
+        self.iterations = itertools.count()
         admin.create_topic(self.topic, PARTITIONS, 3)
         options = cluster.connection
         self.producer = driver.create("producer", **options)
@@ -220,8 +220,8 @@ class RackReader:
         self.consumer.assign(partitions=[[self.topic, partition] for partition in range(PARTITIONS)])
 
     def round_trip(self):
-        turn = next(self.turns)
-        values = [f"{turn}/{partition}" for partition in range(PARTITIONS)]
+        iteration = next(self.iterations)
+        values = [f"{iteration}/{partition}" for partition in range(PARTITIONS)]
         self.producer.write([record(self.topic, value, partition=number) for number, value in enumerate(values)])
         equal(sorted(self.consumer.read(PARTITIONS)), values)
 

@@ -21,7 +21,7 @@ from identities import Identities
 LANGUAGES = ["java", "python", "asyncio", "typescript"]
 HERE = Path(__file__).resolve().parent
 # Only failing tests wait this long.
-PATIENCE = 90
+TEST_TIMEOUT = 90
 
 
 def b64(data):
@@ -37,7 +37,7 @@ def equal(actual, expected):
 
 
 def until(condition, description):
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + TEST_TIMEOUT
     while not condition():
         assert time.monotonic() < deadline, f"timed out waiting until {description}"
         time.sleep(0.02)
@@ -95,11 +95,11 @@ class Cluster:
     def metric(self, broker, series):
         """Returns the value of a metric with its labels, or zero."""
         address = f"127.0.0.1:{self.port + 200 + broker - 1}"
-        connection = http.client.HTTPConnection(address, timeout=PATIENCE)
+        connection = http.client.HTTPConnection(address, timeout=TEST_TIMEOUT)
         if self.security:
             context = ssl.create_default_context(cafile=self.security["ca_file"])
             context.load_cert_chain(self.security["certificate_file"], self.security["key_file"])
-            connection = http.client.HTTPSConnection(address, timeout=PATIENCE, context=context)
+            connection = http.client.HTTPSConnection(address, timeout=TEST_TIMEOUT, context=context)
         with contextlib.closing(connection):
             connection.request("GET", "/metrics")
             response = connection.getresponse()
@@ -147,10 +147,10 @@ class Driver:
     def execute(self, op, **fields):
         print(json.dumps({"op": op, **fields}), file=self.process.stdin, flush=True)
         try:
-            line = self._lines.get(timeout=PATIENCE)
+            line = self._lines.get(timeout=TEST_TIMEOUT)
         except queue.Empty:
             self.kill()
-            raise AssertionError(f"the {self.language} driver did not answer {op}") from None
+            raise AssertionError(f"the {self.language} driver did not respond to {op}") from None
         assert line, f"the {self.language} driver exited during {op}"
         response = json.loads(line)
         if "error" in response:

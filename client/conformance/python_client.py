@@ -12,7 +12,7 @@ from balsa._errors import AttemptError
 from balsa._transport import Transport
 from balsa.v1.fetch_pb2 import FetchRequest
 from balsa.v1.produce_pb2 import ProduceRequest
-from harness import PATIENCE, equal, until
+from harness import TEST_TIMEOUT, equal, until
 from suite import numbers
 
 
@@ -63,7 +63,7 @@ def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
         def connect():
             # max_block also limits the first lookup of the topic.
             try:
-                return producer.send(t.name, b"").result(PATIENCE)
+                return producer.send(t.name, b"").result(TEST_TIMEOUT)
             except BalsaError as error:
                 equal((error.reason, error.definitely_not_written), ("TIMEOUT", True))
 
@@ -83,12 +83,12 @@ def test_reconnecting_does_not_depend_on_the_backup_poller_of_grpc(t):
     security = t.cluster.security and f"balsa.Security(**{t.cluster.security!r})"
     program = f"import balsa\nwith balsa.Admin({forward.address!r}, security={security}) as admin: admin.list_topics()"
     without_poller = os.environ | {"GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS": "0"}
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE, env=without_poller)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TEST_TIMEOUT, env=without_poller)
 
 
 def test_exit_flushes_the_producer(t):
     program = f"import balsa; {producer_code(t)}.send({t.topic()!r}, b'')"
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TEST_TIMEOUT)
     equal(t.end_offset(), 1)
 
 
@@ -97,7 +97,7 @@ def test_callback_that_exits_does_not_stop_the_producer(t):
         f"import balsa, sys; p = {producer_code(t)}; topic = {t.topic()!r}; "
         "p.send(topic, b'').add_done_callback(lambda _: sys.exit(1)); p.flush(); p.send(topic, b''); p.close()"
     )
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE, capture_output=True)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TEST_TIMEOUT, capture_output=True)
     equal(t.end_offset(), 2)
 
 
@@ -129,7 +129,7 @@ def test_automatic_commit_covers_only_processed_records(t):
     def crash():
         with consumer_of(t) as consumer:
             consumer.subscribe(t.name)
-            raise ValueError(consumer.poll(PATIENCE)[0].offset)
+            raise ValueError(consumer.poll(TEST_TIMEOUT)[0].offset)
 
     equal(raised(crash, ValueError).args, (2,))
     equal(t.committed(), {0: 2})
@@ -141,7 +141,7 @@ def test_close_in_another_thread_commits_no_unprocessed_record(t):
     consumer = consumer_of(t)
     consumer.subscribe(t.name)
     with ThreadPoolExecutor() as pool:
-        equal([pool.submit(consumer.poll, PATIENCE, 1).result()[0].offset for _ in range(3)], [0, 1, 2])
+        equal([pool.submit(consumer.poll, TEST_TIMEOUT, 1).result()[0].offset for _ in range(3)], [0, 1, 2])
         pool.submit(consumer.close).result()
         equal(t.committed(), {0: 2})
 
@@ -152,7 +152,7 @@ def test_close_in_another_thread_commits_no_unprocessed_record(t):
             until(lambda: t.committed() == {0: 10}, "the loop waits for more records")
         finally:
             consumer.close()
-        loop.result(PATIENCE)
+        loop.result(TEST_TIMEOUT)
     equal(offsets, list(range(2, 10)))
 
 
@@ -168,7 +168,7 @@ signal.signal(signal.SIGALRM, lambda *_: consumer.close())
 for record in consumer:
     signal.alarm(1)
 """
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=TEST_TIMEOUT)
     equal(t.committed(), {0: 1})
 
 
@@ -180,8 +180,8 @@ def test_records_of_an_abandoned_loop_or_interrupted_poll_are_returned_again(t):
         equal([next(iter(consumer)).offset for _ in range(2)], [0, 0])
         consumer.commit()
         with mock.patch("balsa._fetcher.decode", side_effect=KeyboardInterrupt):
-            raised(lambda: consumer.poll(PATIENCE), KeyboardInterrupt)
-        equal(consumer.poll(PATIENCE)[0].offset, 1)
+            raised(lambda: consumer.poll(TEST_TIMEOUT), KeyboardInterrupt)
+        equal(consumer.poll(TEST_TIMEOUT)[0].offset, 1)
     equal(t.committed(), {0: 1})
 
 
@@ -194,13 +194,13 @@ def test_slow_application_leaves_the_group_and_callback_errors_skip_nothing(t):
 
     with consumer_of(t, max_poll_interval=2, auto_commit_interval=None) as consumer:
         consumer.subscribe(t.name, on_lost=on_lost)
-        equal(consumer.poll(PATIENCE, max_records=1)[0].offset, 0)
+        equal(consumer.poll(TEST_TIMEOUT, max_records=1)[0].offset, 0)
         successor = t.member(driver=t.other_driver)
         successor.read(2)
         successor.close()
         equal(raised(consumer.commit).reason, "UNKNOWN_MEMBER")
-        equal(raised(lambda: consumer.poll(PATIENCE), ValueError).args, ([(t.name, 0)],))
-        equal(consumer.poll(PATIENCE)[0].offset, 0)
+        equal(raised(lambda: consumer.poll(TEST_TIMEOUT), ValueError).args, ([(t.name, 0)],))
+        equal(consumer.poll(TEST_TIMEOUT)[0].offset, 0)
 
 
 def test_pause_positions_and_time_lookups(t):
@@ -216,11 +216,11 @@ def test_pause_positions_and_time_lookups(t):
         consumer.seek_to_end(partition)
         equal(consumer.position(partition), 3)
         consumer.seek_to_beginning(partition)
-        equal(consumer.poll(PATIENCE, max_records=1)[0].offset, 0)
+        equal(consumer.poll(TEST_TIMEOUT, max_records=1)[0].offset, 0)
         consumer.pause([partition])
         equal(consumer.poll(0), [])
         consumer.resume([partition])
-        equal(consumer.poll(PATIENCE)[0].offset, 1)
+        equal(consumer.poll(TEST_TIMEOUT)[0].offset, 1)
 
 
 def test_transaction_block_aborts_and_the_consumer_rewinds(t):
@@ -237,9 +237,9 @@ def test_transaction_block_aborts_and_the_consumer_rewinds(t):
         t.fill(["new"])
 
         def process(mistake):
-            (record,) = consumer.poll(PATIENCE)
+            (record,) = consumer.poll(TEST_TIMEOUT)
             with producer.transaction():
-                producer.send(t.name, record.value, partition=1).result(PATIENCE)
+                producer.send(t.name, record.value, partition=1).result(TEST_TIMEOUT)
                 producer.send_offsets(consumer.group_offsets())
                 mistake()
 

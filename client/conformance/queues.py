@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from balsa._cluster import Cluster
 from balsa.v1 import config_pb2, queue_pb2
-from harness import PATIENCE, b64, equal, record, text, until
+from harness import TEST_TIMEOUT, b64, equal, record, text, until
 from suite import fails_with, needs_single_address, numbers
 
 LOCK_MS = 3_000
@@ -14,7 +14,7 @@ LOCK_MS = 3_000
 def call(t, request, response):
     options = t.cluster.python_options(single_address=False)
     with contextlib.closing(Cluster(**options)) as cluster:
-        return cluster.request(request, response, PATIENCE)
+        return cluster.request(request, response, TEST_TIMEOUT)
 
 
 def configure(t, options):
@@ -54,8 +54,8 @@ def with_dead_letters(t, options):
     return t.create("queue", group=dead, topic=dead)
 
 
-def causes(letters):
-    return {text(each["value"]): text(dict(each["headers"])["__dlq.errors.message"]) for each in letters}
+def causes(records):
+    return {text(each["value"]): text(dict(each["headers"])["__dlq.errors.message"]) for each in records}
 
 
 def shut_down(queue):
@@ -65,7 +65,7 @@ def shut_down(queue):
     return queue.progress()
 
 
-def test_queue_answers_each_acknowledgement(t):
+def test_queue_confirms_each_acknowledgement(t):
     queue = queue_of(t)
     with fails_with("UNKNOWN_TOPIC"):
         receive(queue, 1)
@@ -123,9 +123,9 @@ def test_queue_worker_acknowledges_the_outcome_of_its_handler(t):
     equal((sorted(value for value, _ in progress["started"]), progress["lost"]), (sorted(values + failing), []))
     found = counts(t)
     equal((found.accepted, found.delayed, found.locked), (201, 1, 0))
-    letters = causes(receive(dead_letters, 4))
-    assert "it failed" in letters["fail"] and "it is invalid" in letters["reject"], letters
-    assert "€" * 300 in letters["unusual"] and "\ufffd" not in letters["unusual"], letters
+    cause_of = causes(receive(dead_letters, 4))
+    assert "it failed" in cause_of["fail"] and "it is invalid" in cause_of["reject"], cause_of
+    assert "€" * 300 in cause_of["unusual"] and "\ufffd" not in cause_of["unusual"], cause_of
 
 
 def test_queue_worker_gives_up_only_the_record_that_ends_its_process(t):
@@ -239,7 +239,7 @@ def test_queue_worker_reports_a_lost_lock_once(t):
 
 
 @needs_single_address
-def test_queue_worker_repeats_an_unanswered_acknowledgement(t):
+def test_queue_worker_repeats_an_acknowledgement_without_a_response(t):
     t.topic()
     t.fill(["block"])
     forward, options = t.port_forward()

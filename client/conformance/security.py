@@ -8,7 +8,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from balsa import Acl, Admin
-from harness import PATIENCE, ClientError, equal, record, until
+from harness import TEST_TIMEOUT, ClientError, equal, record, until
 from suite import fails_with, only_in
 
 PASSWORD = "correct: hørse"
@@ -84,7 +84,7 @@ def test_kafka_client_shares_topics_and_acls(t):
 
     def kcat(*arguments, data=""):
         command = ["kcat", "-b", f"127.0.0.1:{t.cluster.port + 300}", "-t", t.name, *(f"-X{each}" for each in options)]
-        return subprocess.run([*command, *arguments], input=data, capture_output=True, text=True, timeout=PATIENCE)
+        return subprocess.run([*command, *arguments], input=data, capture_output=True, text=True, timeout=TEST_TIMEOUT)
 
     grant(t, ("READ", "TOPIC"))
     denied = kcat("-P", data="rejected")

@@ -1,4 +1,4 @@
-import static dev.balsa.junit.Claims.claims;
+import static dev.balsa.junit.Expectations.expectations;
 import static dev.balsa.junit.Requests.commit;
 import static dev.balsa.junit.Requests.endTransaction;
 import static dev.balsa.junit.Requests.fetch;
@@ -17,7 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.junit.Balsa;
 import dev.balsa.junit.BalsaTest;
-import dev.balsa.junit.Claims.Position;
+import dev.balsa.junit.Expectations.Position;
 import dev.balsa.junit.NewRecord;
 import dev.balsa.junit.Rule;
 import dev.balsa.junit.StoredRecord;
@@ -56,7 +56,7 @@ class WrapperTest {
         balsa.produce("text", List.of(new NewRecord("k", null, 0), new NewRecord(null, value, 1)));
         assertEquals(
                 List.of(new StoredRecord(0, 0, "k", null), new StoredRecord(1, 0, null, value)), balsa.records("text"));
-        balsa.check(claims().uniqueKeys("text"));
+        balsa.check(expectations().uniqueKeys("text"));
     }
 
     @Test
@@ -104,7 +104,7 @@ class WrapperTest {
     }
 
     @Test
-    void groupFaultsAndClaimsNameTheGroup(Balsa balsa) {
+    void groupFaultsAndExpectationsNameTheGroup(Balsa balsa) {
         balsa.produce("orders", "o-1");
         List.of(join().group("g"), fetch().topic("orders"), commit()).forEach(each -> balsa.delay(each, Duration.ofMillis(1)));
         var text = new StringDeserializer();
@@ -122,9 +122,9 @@ class WrapperTest {
             balsa.rebalance("g", false);
             assertEquals(List.of(consumer.groupMetadata().memberId()), balsa.expireSession("g", "c"));
         }
-        balsa.check(claims().group("g").processedPositions(List.of(new Position("orders", 0, 0))));
-        assertEquals(List.of("committed_unprocessed"), kinds(balsa.verdict(claims().processed(List.of()))));
-        assertEquals(List.of("processed_twice"), kinds(balsa.verdict(claims().processed(List.of("o-1", "o-1")).exactlyOnce())));
+        balsa.check(expectations().group("g").processedPositions(List.of(new Position("orders", 0, 0))));
+        assertEquals(List.of("committed_unprocessed"), kinds(balsa.verdict(expectations().processed(List.of()))));
+        assertEquals(List.of("processed_twice"), kinds(balsa.verdict(expectations().processed(List.of("o-1", "o-1")).exactlyOnce())));
     }
 
     @Test

@@ -19,7 +19,7 @@ export type Body = (balsa: Balsa, context: TestContext) => unknown;
 export function withBalsa(body: Body): (context?: TestContext) => Promise<void>;
 export function withBalsa(options: Options, body: Body): (context?: TestContext) => Promise<void>;
 
-/** The cluster has refused a request, or cannot be used. */
+/** The cluster has rejected a request, or cannot be used. */
 export class ControlError extends Error {
   /** The control API's code, or `unavailable`. */
   readonly code: string;
@@ -81,7 +81,7 @@ export interface AddRule<Arguments extends unknown[], Fields = Filters> {
 }
 
 /** What the test knows about its application. */
-export interface Claims {
+export interface Expectations {
   /** What the application has processed, once per time: keys, values or positions. */
   processed?: Iterable<Text | { topic: string; partition: number; offset: number | bigint }>;
   /** The group that has processed them, if there are several. */
@@ -180,9 +180,9 @@ export interface Balsa {
   reset(): Promise<void>;
 
   /** Returns the findings of `check` instead of rejecting. */
-  verdict(claims?: Claims): Promise<Verdict>;
+  verdict(expectations?: Expectations): Promise<Verdict>;
   /** Rejects with a {@link CheckFailed}, and writes a timeline, if records were lost, duplicated or skipped. */
-  check(claims?: Claims): Promise<void>;
+  check(expectations?: Expectations): Promise<void>;
   /** Rejects if a rule never hit, unless `check` has reported it. This runs after each test. */
   checkRules(): Promise<void>;
 }

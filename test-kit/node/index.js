@@ -48,7 +48,7 @@ const listed = (values) =>
 /** The rest of the message lists requests, and so changes while the application runs. */
 const ruleOf = (message) => message.split(' never hit')[0];
 
-function claimsOf({ processed, sent, uniqueKeys, exactlyOnce, ...others } = {}) {
+function expectationsOf({ processed, sent, uniqueKeys, exactlyOnce, ...others } = {}) {
   // A consumed record has further fields, which the cluster would reject.
   const name = (each) => (each?.topic ? { topic: each.topic, partition: each.partition, offset: each.offset } : each);
   const lists = { processed: listed(processed)?.map(name), sent: listed(sent), uniqueKeys: listed(uniqueKeys) };
@@ -171,25 +171,25 @@ class Balsa {
     await this.#control.call('POST', '/reset');
   }
 
-  async verdict(claims) {
+  async verdict(expectations) {
     const { records_checked: recordsChecked, ...others } = await this.#control.call(
       'POST',
       '/verdict',
-      claimsOf(claims),
+      expectationsOf(expectations),
     );
     return { ...others, recordsChecked };
   }
 
   async check(given) {
-    // The claims are sent twice, and may hold an iterator.
-    const claims = claimsOf(given);
-    const verdict = await this.verdict(claims);
+    // The expectations are sent twice, and may hold an iterator.
+    const expectations = expectationsOf(given);
+    const verdict = await this.verdict(expectations);
     if (verdict.passed) return;
     for (const { kind, message } of verdict.findings) {
       if (kind === 'rule_never_hit') this.#reported.add(ruleOf(message));
     }
     await mkdir(dirname(this.#timeline), { recursive: true });
-    await writeFile(this.#timeline, await this.#control.call('POST', '/timeline', claims));
+    await writeFile(this.#timeline, await this.#control.call('POST', '/timeline', expectations));
     const error = new AssertionError({ message: `${verdict.report.trimEnd()}\ntimeline: ${this.#timeline}` });
     // They are not enumerable, since a test runner would print the findings a second time.
     throw Object.defineProperties(error, { verdict: { value: verdict }, timeline: { value: this.#timeline } });

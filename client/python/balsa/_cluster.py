@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable
 from typing import Any, NamedTuple, TypeVar
 
 from ._deadline import expired
-from ._errors import AttemptError, BalsaError, is_refusal, of_partition
+from ._errors import AttemptError, BalsaError, is_authentication_failure, of_partition
 from ._records import TopicPartition
 from ._security import Security
 from ._transport import Call, Transport
@@ -77,9 +77,9 @@ class Cluster:
     def request_refresh(self) -> None:
         self._stale.set()
 
-    def refusal(self, topic: str | None = None) -> BalsaError | None:
+    def rejection(self, topic: str | None = None) -> BalsaError | None:
         """Returns why waiting for the metadata of a topic, by default of any watched one, will not help."""
-        if (error := self.last_error) and (is_refusal(error) or error.reason == "WRONG_CLUSTER"):
+        if (error := self.last_error) and (is_authentication_failure(error) or error.reason == "WRONG_CLUSTER"):
             return error
         with self._lock:
             return next(iter(self._denials.values()), None) if topic is None else self._denials.get(topic)
@@ -251,4 +251,5 @@ class Cluster:
                     self.request_refresh()
                 self._on_update()
             # Brokers count failed logins, and would soon reject this host for them.
-            self._closed.wait(_METADATA_MAX_AGE if is_refusal(self.last_error) else _MIN_REFRESH_INTERVAL)
+            cannot_log_in = is_authentication_failure(self.last_error)
+            self._closed.wait(_METADATA_MAX_AGE if cannot_log_in else _MIN_REFRESH_INTERVAL)

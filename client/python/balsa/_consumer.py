@@ -361,7 +361,7 @@ class Consumer:
             raise RuntimeError("a rebalance callback cannot poll or change the subscription")
 
     def _check_metadata(self, topic: str | None = None) -> None:
-        if error := self._cluster.refusal(topic):
+        if error := self._cluster.rejection(topic):
             raise BalsaError(error.reason, error.message)
 
     def _cursor(self, partition: TopicPartition) -> Cursor:

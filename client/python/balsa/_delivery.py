@@ -33,7 +33,7 @@ class Acknowledgement:
         type: accept finishes the record. release has it delivered again, up to the group's delivery limit. reject
             dead-letters it, or drops it if the group has no dead-letter topic. renew starts the lock again. return
             makes a record that was not processed available at once, and this delivery does not count.
-        reason: for release and reject. A dead letter carries its first 1,024 bytes.
+        reason: for release and reject. A dead-letter record carries its first 1,024 bytes.
         delay: for release, the seconds until the next delivery, up to 7 days. None means the group's backoff.
     """
 

@@ -31,7 +31,7 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
 }
 # This entry of google.rpc.ErrorInfo.metadata as protobuf encodes it, which saves a dependency on those messages.
 _NOT_WRITTEN = b"\x0a\x16definitely_not_written\x12\x04true"
-_REFUSALS = frozenset(
+_AUTHENTICATION_FAILURES = frozenset(
     {"CREDENTIALS_MISSING", "CREDENTIALS_INVALID", "CREDENTIALS_EXPIRED", "TOO_MANY_FAILED_LOGINS"}
     | {"TLS_REQUIRED", "TLS_HANDSHAKE_FAILED", "UNAUTHENTICATED", "PERMISSION_DENIED"}
 )
@@ -87,9 +87,9 @@ class AttemptError(BalsaError):
         return self.reason in _RETRIABLE
 
 
-def is_refusal(error: BalsaError | None) -> bool:
+def is_authentication_failure(error: BalsaError | None) -> bool:
     """Whether the client cannot connect or log in until its credentials or the broker's change."""
-    return error is not None and error.reason in _REFUSALS
+    return error is not None and error.reason in _AUTHENTICATION_FAILURES
 
 
 def of_partition(error: common_pb2.PartitionError) -> AttemptError:

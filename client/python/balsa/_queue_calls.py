@@ -114,7 +114,7 @@ def _divide(messages: list[queue_pb2.Acknowledgement]) -> Iterator[list[queue_pb
 def _encode(acknowledgement: Acknowledgement | Start) -> queue_pb2.Acknowledgement:
     if isinstance(acknowledgement, Start):
         return queue_pb2.Acknowledgement(receipt=acknowledgement.receipt, type=queue_pb2.ACKNOWLEDGE_TYPE_START)
-    # Protobuf refuses lone surrogates, which the message of an exception may have.
+    # Protobuf rejects lone surrogates, which the message of an exception may have.
     reason = acknowledgement.reason[:_MAX_REASON_BYTES].encode(errors="replace")
     return queue_pb2.Acknowledgement(
         receipt=acknowledgement.receipt,

@@ -181,8 +181,8 @@ class Sender:
             due = max(queue.retry_at, first.created + (0 if hurry else self._linger))
             if due <= now and self._identify(queue, now) and (leader := self._cluster.leader(queue.partition)):
                 ready[leader].append(queue)
-            elif due <= now and (refusal := self._cluster.refusal(queue.partition.topic)):
-                self._fail_all(queue, refusal)
+            elif due <= now and (rejection := self._cluster.rejection(queue.partition.topic)):
+                self._fail_all(queue, rejection)
             waits.append(min(due - now, _TICK) if due > now else _TICK)
         for leader, queues in ready.items():
             queues.sort(key=lambda queue: queue.batches[0].created)

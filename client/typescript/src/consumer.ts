@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { onAbort, signalOf, throwIfCancelled, untilCancelled, type Cancellable } from './cancellation.js';
 import { Cluster } from './cluster.js';
 import { Coordinator } from './coordinator.js';
-import { amend, BalsaError, closedError, isRefusal } from './errors.js';
+import { amend, BalsaError, closedError, isAccessDenied } from './errors.js';
 import { Fetcher, throwPending } from './fetcher.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { Membership, type MemberSettings } from './membership.js';
@@ -83,7 +83,7 @@ interface Subscription {
   /** The partition counts at the time of `subscribe`, by topic id. */
   readonly existing: ReadonlyMap<string, number>;
   member: Membership;
-  /** The error that `poll` has thrown for the member. After a refusal, the next `poll` joins again. */
+  /** The error that `poll` has thrown for the member. After access was denied, the next `poll` joins again. */
   reported?: BalsaError;
 }
 
@@ -247,7 +247,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
 
   /**
    * Iterates as the consumer itself does, but throws `CANCELLED` once the signal has aborted. A record that the loop
-   * holds at that moment counts as unprocessed, as after `break`, because the signal may have cut its processing short.
+   * holds at that moment counts as unprocessed, as after `break`, because the signal may have interrupted the work.
    */
   records(options?: Cancellable): AsyncIterable<ConsumerRecord> {
     const signal = signalOf(options);
@@ -481,7 +481,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
       await this.#revoke([...this.#fetcher.states.values()]);
       if (ended.retriable) {
         this.#cluster.warn(ended);
-      } else if (!isRefusal(ended) || subscription.reported !== ended) {
+      } else if (!isAccessDenied(ended) || subscription.reported !== ended) {
         subscription.reported = ended;
         throw ended;
       }

@@ -23,7 +23,7 @@ export interface Acknowledgement {
    * record that was not processed available at once, and this delivery does not count.
    */
   type: 'accept' | 'release' | 'reject' | 'renew' | 'return';
-  /** For `release` and `reject`. A dead letter carries its first 1,024 bytes. */
+  /** For `release` and `reject`. A dead-letter record carries its first 1,024 bytes. */
   reason?: string;
   /** For `release`: the time until the next delivery, up to 7 days. Default: the group's backoff. */
   delayMs?: number;

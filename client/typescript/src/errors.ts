@@ -105,7 +105,7 @@ export function hasReason(error: unknown, ...reasons: ErrorReason[]): boolean {
 }
 
 /** True if a broker or the client has rejected credentials or denied access. */
-export function isRefusal({ reason }: BalsaError): boolean {
+export function isAccessDenied({ reason }: BalsaError): boolean {
   return /^(CREDENTIALS_|TLS_)|_AUTHORIZATION_FAILED$|^TOO_MANY_FAILED_LOGINS$/.test(reason);
 }
 

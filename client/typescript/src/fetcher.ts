@@ -43,7 +43,7 @@ export class Fetcher {
   readonly states = new Map<string, PartitionState>();
   /**
    * The partitions outside the sessions; the others only wait for records, so polls do not visit them. A partition
-   * moves to the end when it gets records, so that all get their turn in full responses.
+   * moves to the end when it gets records, so that full responses do not starve the others.
    */
   readonly #active = new Set<PartitionState>();
   /** By endpoint and rack. */

@@ -1,5 +1,4 @@
 import type { BalsaError } from './errors.js';
-import type { FetchSession } from './fetch-session.js';
 import type { Record as WireRecord } from './gen/balsa/v1/common_pb.js';
 import { fromWire, type ConsumerRecord, type TopicPartition } from './records.js';
 
@@ -21,7 +20,8 @@ export class PartitionState implements TopicPartition {
   paused = false;
   /** True during a lookup for this partition, and during the backoff after a failed request. */
   busy = false;
-  session: FetchSession | undefined;
+  /** The fetch session that has this partition's position, and that a seek must therefore leave. */
+  session: { remove(state: PartitionState): void } | undefined;
   /** A temporary choice of the follower at this address, or of the leader if it is empty. */
   replica: { follower: string; until: number } | undefined;
   failures = 0;

@@ -27,7 +27,7 @@ export function partitionForKey(key: Bytes, partitions: number): number {
 /** Sends one batch's worth of records without a key to each partition of a topic in turn (KIP-794). */
 export class StickyPartitioner {
   readonly #batchBytes: number;
-  #turn = Math.floor(Math.random() * MAX_INT32);
+  #rotation = Math.floor(Math.random() * MAX_INT32);
   #bytes = 0;
 
   constructor(batchBytes: number) {
@@ -38,8 +38,8 @@ export class StickyPartitioner {
     this.#bytes += bytes;
     if (this.#bytes > this.#batchBytes) {
       this.#bytes = bytes;
-      this.#turn++;
+      this.#rotation++;
     }
-    return this.#turn % partitions;
+    return this.#rotation % partitions;
   }
 }

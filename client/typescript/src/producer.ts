@@ -394,7 +394,7 @@ export class Producer implements AsyncDisposable {
   }
 
   async #requireConditionalAppend(): Promise<void> {
-    // The cluster may have been upgraded since the last answer.
+    // The cluster may have been upgraded since the last response.
     if (!this.#supportsConditionalAppend) await this.#initProducer(this.#producerId);
     if (this.#supportsConditionalAppend) return;
     throw new BalsaError('UNSUPPORTED_VERSION', 'append needs feature level 9. Run balsa cluster features --upgrade.');

@@ -196,7 +196,7 @@ export class QueueWorker {
     this.#changed.notifyAll();
   }
 
-  /** Also waits for the other changes in this turn of the event loop, so that they share a request. */
+  /** Also waits for the other changes in this iteration of the event loop, so that they share a request. */
   async #nextChange(signal: AbortSignal): Promise<void> {
     await this.#changed.wait(Infinity, signal);
     await setImmediate();

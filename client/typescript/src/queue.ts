@@ -14,7 +14,7 @@ const MAX_WAIT_MS = 5_000;
 const STARTS = { earliest: QueueStart.EARLIEST, latest: QueueStart.LATEST };
 
 export interface QueueConsumerOptions extends ClientOptions {
-  /** The share group, whose options govern locks, retries, order and dead letters. */
+  /** The share group, whose options govern locks, retries, order and dead-letter records. */
   groupId: string;
   topic: string;
   /** Where the queue starts if this client creates it. Default: the group's `share.auto.offset.reset`. */

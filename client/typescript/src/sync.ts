@@ -55,7 +55,7 @@ export class SerialQueue {
     return result;
   }
 
-  /** Rejects at once and skips the task if the signal aborts before its turn. A running task watches the signal itself. */
+  /** Rejects at once and skips the task if the signal aborts in the queue. A running task watches the signal itself. */
   runUnlessCancelled<T>(signal: AbortSignal | undefined, task: () => Promise<T>): Promise<T> {
     if (!signal) return this.run(task);
     return new Promise((resolve, reject) => {
@@ -89,19 +89,19 @@ export class Semaphore {
 
   /** Resolves to false at the deadline, and rejects if cancelled. Calls `onBlocked` if it has to wait. */
   async acquire(permits: number, { deadline, signal }: Limits, onBlocked?: () => void): Promise<boolean> {
-    const turn = new Condition();
-    this.#queue.add(turn);
+    const waiter = new Condition();
+    this.#queue.add(waiter);
     try {
-      while (this.#head() !== turn || this.#free < permits) {
+      while (this.#head() !== waiter || this.#free < permits) {
         if (now() >= deadline) return false;
         onBlocked?.();
-        await turn.wait(deadline, signal);
+        await waiter.wait(deadline, signal);
         throwIfCancelled(signal);
       }
       this.#free -= permits;
       return true;
     } finally {
-      this.#queue.delete(turn);
+      this.#queue.delete(waiter);
       this.#head()?.notifyAll();
     }
   }

@@ -50,7 +50,7 @@ export class Transport {
   readonly #closing = new Condition();
   #endpoints: readonly string[];
   #retired: Client[] = [];
-  #turn = 0;
+  #rotation = 0;
   #closed = false;
 
   constructor(options: ClientOptions, requestTimeoutMs: number, warn: (warning: BalsaError) => void) {
@@ -152,7 +152,7 @@ export class Transport {
   /** Only an established connection gets a request. A failure to connect is therefore a definite outcome. */
   async #connect(preferred: string | undefined, deadline: number, signal?: AbortSignal): Promise<[string, Client]> {
     // Brokers take turns, so that one with stale metadata or without a quorum cannot fail every retry.
-    const first = this.#turn++ % this.#endpoints.length;
+    const first = this.#rotation++ % this.#endpoints.length;
     for (;;) {
       this.#checkOpen(signal);
       const candidates = [...this.#endpoints.slice(first), ...this.#endpoints.slice(0, first)];
@@ -164,8 +164,8 @@ export class Transport {
         candidates.find(ready);
       if (endpoint !== undefined) return [endpoint, this.#client(endpoint)];
       const failed = candidates.filter((candidate) => state(candidate) === connectivityState.TRANSIENT_FAILURE);
-      const refusal = failed.map((candidate) => this.#credentials?.handshakeFailure(candidate)).find(Boolean);
-      if (refusal && (failed.length === candidates.length || now() >= deadline)) throw refusal;
+      const rejection = failed.map((candidate) => this.#credentials?.handshakeFailure(candidate)).find(Boolean);
+      if (rejection && (failed.length === candidates.length || now() >= deadline)) throw rejection;
       if (now() >= deadline) {
         const message = `No broker is reachable at ${this.#endpoints.join(', ')}. Check bootstrapServers and the brokers.`;
         throw new BalsaError('NETWORK', message);

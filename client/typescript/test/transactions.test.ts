@@ -32,7 +32,7 @@ test('a callback that throws aborts its transaction', async (t) => {
   assert.deepEqual(await visible(fixture, 1), ['kept']);
 });
 
-test('a failed record that nobody awaits prevents the commit', async (t) => {
+test('a failed record that the caller does not await prevents the commit', async (t) => {
   const fixture = await Fixture.start(t);
   const producer = await initialized(fixture);
   const careless = () => void producer.enqueue({ topic: fixture.topic, partition: 7, value: '' }).catch(() => {});

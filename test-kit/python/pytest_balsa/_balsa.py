@@ -218,9 +218,9 @@ class Balsa:
         """Heals, and deletes all topics, groups, rules and evidence."""
         self._control.call("POST", "/reset")
 
-    def verdict(self, **claims: Any) -> Verdict:
+    def verdict(self, **expectations: Any) -> Verdict:
         """Takes the arguments of check, and returns the findings instead of raising them."""
-        verdict = self._control.call("POST", "/verdict", **self._claims(**claims))
+        verdict = self._control.call("POST", "/verdict", **self._expectations(**expectations))
         findings = [Finding(*(each[name] for name in (*Finding._fields[:-1], "count"))) for each in verdict["findings"]]
         return Verdict(verdict["passed"], verdict["records_checked"], verdict["report"], findings)
 
@@ -244,14 +244,14 @@ class Balsa:
             exactly_once: no record may be processed twice, even after a crash.
         """
         __tracebackhide__ = True
-        claims = self._claims(
+        expectations = self._expectations(
             processed=processed, group=group, sent=sent, unique_keys=unique_keys, exactly_once=exactly_once
         )
-        verdict = self.verdict(**claims)
+        verdict = self.verdict(**expectations)
         if not verdict.passed:
             self._reported.update(_rule_of(each.message) for each in verdict.findings if each.kind == "rule_never_hit")
             self._timeline.parent.mkdir(parents=True, exist_ok=True)
-            self._timeline.write_text(self._control.call("POST", "/timeline", **claims), encoding="utf-8")
+            self._timeline.write_text(self._control.call("POST", "/timeline", **expectations), encoding="utf-8")
             raise CheckFailed(verdict, self._timeline)
 
     def check_rules(self) -> None:
@@ -263,11 +263,11 @@ class Balsa:
             raise AssertionError("\n".join(f"rule_never_hit: {each}\n  fix:    {remedy}" for each in unreported))
 
     @staticmethod
-    def _claims(**claims: Any) -> dict[str, Any]:
-        # An iterator becomes a list, since check sends the claims twice.
+    def _expectations(**expectations: Any) -> dict[str, Any]:
+        # An iterator becomes a list, since check sends the expectations twice.
         return {
             name: list(value) if isinstance(value, Iterator) else value if name == "group" else _listed(value)
-            for name, value in claims.items()
+            for name, value in expectations.items()
             if value is not False
         }
 

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 
 class ControlError(Exception):
-    """The cluster has refused a request, or cannot be used. code is the control API's, or "unavailable"."""
+    """The cluster has rejected a request, or cannot be used. code is the control API's, or "unavailable"."""
 
     def __init__(self, message: str, code: str = "unavailable") -> None:
         super().__init__(message)
@@ -75,7 +75,7 @@ class _Process:
 
     def __init__(self, arguments: Iterable[str]) -> None:
         command = [_launcher(), "test-cluster", *arguments]
-        # A file, since a pipe that nobody reads would fill up.
+        # A file, since a pipe that this process does not read would fill up.
         with tempfile.TemporaryFile() as stderr:
             self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=stderr)
             atexit.register(self._close, os.getpid())

@@ -126,8 +126,8 @@ class Producer(Client[blocking.Producer]):
 
         def close() -> None:
             if transition:
-                patience = REQUEST_TIMEOUT if timeout is None else min(timeout, REQUEST_TIMEOUT)
-                concurrent.futures.wait([transition.job.future], patience)
+                wait_time = REQUEST_TIMEOUT if timeout is None else min(timeout, REQUEST_TIMEOUT)
+                concurrent.futures.wait([transition.job.future], wait_time)
                 transition.job.expire()
             self._core.close(timeout)
 

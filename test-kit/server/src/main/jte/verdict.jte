@@ -3,7 +3,7 @@
 <!DOCTYPE html>
 <html lang="en">
 !{var verdict = page.verdict();}
-!{int height = TimelinePage.LANE_HEIGHT * page.lanes().size();}
+!{int height = TimelinePage.ROW_HEIGHT * page.rows().size();}
 <head>
   <meta charset="utf-8"/>
   <meta name="viewport" content="width=device-width, initial-scale=1"/>
@@ -94,9 +94,9 @@
         <line class="grid" x1="${page.x(tick)}" x2="${page.x(tick)}" y1="0" y2="${height}"/>
         <text class="tick" x="${page.x(tick)}" y="${height + 14}">${TimelinePage.seconds(tick)}</text>
       @endfor
-      @for(var lane : page.lanes())
-        <text class="label" x="${TimelinePage.LABEL_WIDTH - 4}" y="${page.y(lane) + 4}">${TimelinePage.label(lane)}</text>
-        <line class="base" x1="${TimelinePage.LABEL_WIDTH}" x2="${TimelinePage.WIDTH}" y1="${page.y(lane)}" y2="${page.y(lane)}"/>
+      @for(var row : page.rows())
+        <text class="label" x="${TimelinePage.LABEL_WIDTH - 4}" y="${page.y(row) + 4}">${TimelinePage.label(row)}</text>
+        <line class="base" x1="${TimelinePage.LABEL_WIDTH}" x2="${TimelinePage.WIDTH}" y1="${page.y(row)}" y2="${page.y(row)}"/>
       @endfor
       @for(var event : page.events())
         <a href="#e${event.id()}">
@@ -109,7 +109,7 @@
     <span class="FAULT"><i></i>fault</span>
     <span class="RECOVERY"><i></i>recovery</span>
     <span class="ACKNOWLEDGED"><i></i>write acknowledged</span>
-    <span class="FAILED"><i></i>write failed or unanswered</span>
+    <span class="FAILED"><i></i>write failed or without a response</span>
     <span class="FETCHED"><i></i>records fetched</span>
     <span class="COORDINATED"><i></i>join, commit or end of a transaction</span>
   </div>

@@ -1,6 +1,6 @@
 package example;
 
-import static dev.balsa.junit.Claims.claims;
+import static dev.balsa.junit.Expectations.expectations;
 import static dev.balsa.junit.Requests.commit;
 import static dev.balsa.junit.Requests.produce;
 
@@ -34,7 +34,7 @@ class ServicesTest {
             billing.start();
             commit.await();
             billing.crash();
-            balsa.check(claims().processed(billing.invoiced()));
+            balsa.check(expectations().processed(billing.invoiced()));
         }
     }
 
@@ -46,7 +46,7 @@ class ServicesTest {
             shipping.awaitShipped("o-1");
             balsa.rebalance("shipping");
             balsa.produce("orders", "o-2");
-            balsa.check(claims().processed(shipping.awaitShipped("o-2")));
+            balsa.check(expectations().processed(shipping.awaitShipped("o-2")));
         }
     }
 
@@ -55,7 +55,7 @@ class ServicesTest {
         try (var signups = new Signups(balsa.kafka())) {
             balsa.error(produce().topic("signups"), "MESSAGE_TOO_LARGE").during(() -> signups.register("ada"));
             signups.register("bob");
-            balsa.check(claims().sent(signups.confirmed()));
+            balsa.check(expectations().sent(signups.confirmed()));
         }
     }
 

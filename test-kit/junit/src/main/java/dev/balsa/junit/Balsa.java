@@ -300,32 +300,32 @@ public final class Balsa implements AutoCloseable {
 
     /** Returns the verdict on everything since the last reset. It needs a majority of the brokers. */
     public Verdict verdict() {
-        return verdict(Claims.claims());
+        return verdict(Expectations.expectations());
     }
 
     /** Returns the verdict, given what the test knows about its application. */
-    public Verdict verdict(Claims claims) {
-        return Verdict.of(control.post("/verdict", claims.fields()));
+    public Verdict verdict(Expectations expectations) {
+        return Verdict.of(control.post("/verdict", expectations.fields()));
     }
 
     /**
      * Fails if a record was lost, duplicated or abandoned since the last reset, or if a rule never hit.
      *
-     * @throws AssertionError as for {@link #check(Claims)}
+     * @throws AssertionError as for {@link #check(Expectations)}
      */
     public void check() {
-        check(Claims.claims());
+        check(Expectations.expectations());
     }
 
     /**
-     * Fails unless the {@link #verdict(Claims) verdict} passes.
+     * Fails unless the {@link #verdict(Expectations) verdict} passes.
      *
      * @throws AssertionError with the findings and the path of an HTML timeline. That file is in {@code
      *     target/balsa-reports}, in {@code build/balsa-reports} under Gradle, or in the directory that the system
      *     property {@code balsa.reports} or the environment variable {@code BALSA_REPORTS} names.
      */
-    public void check(Claims claims) {
-        Verdict verdict = verdict(claims);
+    public void check(Expectations expectations) {
+        Verdict verdict = verdict(expectations);
         if (verdict.passed()) {
             return;
         }
@@ -333,7 +333,7 @@ public final class Balsa implements AutoCloseable {
         String report = verdict.report().stripTrailing();
         Path timeline;
         try {
-            timeline = Reports.write(reportDirectory, test, control.send("POST", "/timeline", claims.fields()));
+            timeline = Reports.write(reportDirectory, test, control.send("POST", "/timeline", expectations.fields()));
         } catch (IOException | TestClusterException e) {
             throw new AssertionError(report + "\nThe timeline was not written: " + e, e);
         }

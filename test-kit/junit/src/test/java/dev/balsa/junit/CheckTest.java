@@ -60,7 +60,8 @@ class CheckTest {
     void failedCheckNamesItsOwnTimeline() throws IOException {
         for (String file : List.of("Shop.test.html", "Shop.test-2.html")) {
             var failure = assertThrows(
-                    AssertionError.class, () -> balsa.check(Claims.claims().processed(List.of())));
+                    AssertionError.class,
+                    () -> balsa.check(Expectations.expectations().processed(List.of())));
             assertEquals("lost: o-1\nTimeline: " + reports.resolve(file).toUri(), failure.getMessage());
             assertEquals("<html>", Files.readString(reports.resolve(file)));
         }

@@ -87,8 +87,8 @@ final class Control implements AutoCloseable {
     }
 
     /** Asserts the kinds of the verdict's findings, and returns its report. */
-    String assertFindings(String claims, String... kinds) {
-        JsonObject verdict = post("/verdict", "{" + claims + "}");
+    String assertFindings(String expectations, String... kinds) {
+        JsonObject verdict = post("/verdict", "{" + expectations + "}");
         String report = verdict.get("report").getAsString();
         assertEquals(List.of(kinds), fieldOfEach(verdict, "findings", "kind"), report);
         assertEquals(kinds.length == 0, verdict.get("passed").getAsBoolean());

@@ -419,7 +419,7 @@ class RequestFaultsTest extends SharedCluster {
     }
 
     @Test
-    void claimsAboutADeletedTopicAreNotChecked() {
+    void expectationsAboutADeletedTopicAreNotChecked() {
         kit.post("/records", "{'topic': 'orders', 'records': ['o-1']}");
         try (var reader = Listener.KAFKA.reader(kit, false)) {
             reader.pollUntilCount(1);

@@ -7,7 +7,7 @@ import dev.balsa.testkit.fault.ActiveRule;
 import dev.balsa.testkit.fault.Rule;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
-import dev.balsa.testkit.verdict.Claims;
+import dev.balsa.testkit.verdict.Expectations;
 import dev.balsa.testkit.verdict.Finding;
 import dev.balsa.testkit.verdict.TimelinePage;
 import java.time.Duration;
@@ -56,10 +56,11 @@ final class ControlRoutes {
         routes.put("POST /faults", kit.intents()::inject);
         routes.put("POST /rules", fields -> kit.rules().add(Rule.parse(fields)).status());
         routes.put("GET /rules", withoutFields(this::listRules));
-        routes.put("GET /verdict", withoutFields(() -> kit.check(Claims.NONE).verdict()));
-        routes.put("POST /verdict", fields -> kit.check(Claims.of(fields)).verdict());
-        routes.put("GET /timeline", withoutFields(() -> new Html(TimelinePage.render(kit.check(Claims.NONE)))));
-        routes.put("POST /timeline", fields -> new Html(TimelinePage.render(kit.check(Claims.of(fields)))));
+        routes.put(
+                "GET /verdict", withoutFields(() -> kit.check(Expectations.NONE).verdict()));
+        routes.put("POST /verdict", fields -> kit.check(Expectations.of(fields)).verdict());
+        routes.put("GET /timeline", withoutFields(() -> new Html(TimelinePage.render(kit.check(Expectations.NONE)))));
+        routes.put("POST /timeline", fields -> new Html(TimelinePage.render(kit.check(Expectations.of(fields)))));
         onRule("GET /rules/ID", (_, fields) -> fields.only());
         onRule(
                 "DELETE /rules/ID",

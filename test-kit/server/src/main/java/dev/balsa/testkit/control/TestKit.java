@@ -18,8 +18,8 @@ import dev.balsa.testkit.fault.Rules;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
 import dev.balsa.testkit.verdict.Checkers;
-import dev.balsa.testkit.verdict.Claims;
 import dev.balsa.testkit.verdict.Evidence;
+import dev.balsa.testkit.verdict.Expectations;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -172,13 +172,13 @@ public final class TestKit implements AutoCloseable {
         evidence.clear();
     }
 
-    public Checkers.Result check(Claims claims) {
-        return checkers.check(claims, rules.audit());
+    public Checkers.Result check(Expectations expectations) {
+        return checkers.check(expectations, rules.audit());
     }
 
     /** Like {@link #check}, for a caller that knows whether its rules have hit. */
-    public Checkers.Result checkWithoutRules(Claims claims) {
-        return checkers.check(claims, List.of());
+    public Checkers.Result checkWithoutRules(Expectations expectations) {
+        return checkers.check(expectations, List.of());
     }
 
     /** Returns the committed records of a topic, with keys and values decoded as UTF-8. */

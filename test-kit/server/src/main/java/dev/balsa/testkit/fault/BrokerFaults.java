@@ -88,7 +88,7 @@ public final class BrokerFaults {
     }
 
     /**
-     * Cuts the outgoing Raft messages of the leader that a write goes to, until the other replicas have elected a new
+     * Drops the outgoing Raft messages of the leader that a write goes to, until the other replicas have elected a new
      * one. Whatever the old leader appends meanwhile is lost.
      *
      * @param onIsolated called when the request should continue

@@ -13,7 +13,7 @@ import dev.balsa.testkit.fault.ActiveRule;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
 import dev.balsa.testkit.verdict.Checkers;
-import dev.balsa.testkit.verdict.Claims;
+import dev.balsa.testkit.verdict.Expectations;
 import dev.balsa.testkit.verdict.Finding;
 import dev.balsa.testkit.verdict.TimelinePage;
 import java.io.IOException;
@@ -60,7 +60,7 @@ public final class Campaign {
     private final Settings settings;
     private final Map<Operation, Integer> counts = new EnumMap<>(Operation.class);
     /** The optional files that the run without faults has written. If another run writes none, they count as empty. */
-    private final Set<String> claimed = new HashSet<>();
+    private final Set<String> reportedFields = new HashSet<>();
 
     private Duration timeout;
     /** A topic of the run without faults that cannot bear the loss of a broker, or empty. */
@@ -187,22 +187,24 @@ public final class Campaign {
     }
 
     private List<Finding> check(Program program, int exitCode, String label, boolean isBaseline) throws IOException {
-        JsonObject claims = program.claims();
+        JsonObject expectations = program.expectations();
         if (isBaseline) {
-            claimed.addAll(claims.keySet());
+            reportedFields.addAll(expectations.keySet());
         }
-        claimed.stream().filter(field -> !claims.has(field)).forEach(field -> claims.add(field, new JsonArray()));
-        if (exitCode != 0 && !claims.has("sent")) {
-            // A program that fails claims nothing about its writes.
-            claims.add("sent", new JsonArray());
+        reportedFields.stream()
+                .filter(field -> !expectations.has(field))
+                .forEach(field -> expectations.add(field, new JsonArray()));
+        if (exitCode != 0 && !expectations.has("sent")) {
+            // A program that fails has not reported any write as sent.
+            expectations.add("sent", new JsonArray());
         }
-        if (claims.has("processed") && kit.groups().allNames().isEmpty()) {
+        if (expectations.has("processed") && kit.groups().allNames().isEmpty()) {
             // Without a group, nothing is committed or finished.
-            claims.remove("processed");
-        } else if (claims.has("processed") && !settings.group().isEmpty()) {
-            claims.addProperty("group", settings.group());
+            expectations.remove("processed");
+        } else if (expectations.has("processed") && !settings.group().isEmpty()) {
+            expectations.addProperty("group", settings.group());
         }
-        Checkers.Result result = kit.checkWithoutRules(Claims.of(new Arguments(claims)));
+        Checkers.Result result = kit.checkWithoutRules(Expectations.of(new Arguments(expectations)));
         Files.writeString(settings.report().resolve(label + ".html"), TimelinePage.render(result));
         return result.verdict().findings();
     }

@@ -78,7 +78,7 @@ final class Program implements AutoCloseable {
     }
 
     /** Returns the lines of the files BALSA_PROCESSED and BALSA_SENT, as fields of a verdict request. */
-    JsonObject claims() throws IOException {
+    JsonObject expectations() throws IOException {
         JsonObject fields = new JsonObject();
         for (Path file : List.of(processed, sent)) {
             if (Files.exists(file)) {

@@ -43,7 +43,7 @@ record Attempt(
         /** An error that the client would have got without faults too. */
         REJECTED,
         /** The request or the response was lost. */
-        UNANSWERED,
+        NO_RESPONSE,
         /** The test held the request until the client had gone, or dropped it. */
         ABANDONED
     }
@@ -136,7 +136,7 @@ record Attempt(
             case PENDING -> "no response";
             case ACKNOWLEDGED -> acks == 0 ? "no response expected" : "acknowledged";
             case FAILED, REJECTED -> "failed with " + error;
-            case UNANSWERED, ABANDONED -> "the client got no response";
+            case NO_RESPONSE, ABANDONED -> "the client got no response";
         };
         return new Event(
                 event,

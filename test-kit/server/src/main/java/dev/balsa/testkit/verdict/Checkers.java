@@ -37,7 +37,7 @@ public final class Checkers {
     }
 
     /** @param others findings about the test itself */
-    public Result check(Claims claims, List<Finding> others) {
+    public Result check(Expectations expectations, List<Finding> others) {
         // Before the logs are read, so that they hold everything that the evidence calls acknowledged.
         Evidence.Snapshot seen = evidence.settle();
         List<Finding> all = new ArrayList<>(others);
@@ -55,16 +55,16 @@ public final class Checkers {
                 .anyMatch(attempt -> !attempt.transactionalId().isEmpty());
         Map<String, TopicLog> logs = new TreeMap<>();
         Set<String> existing = Set.copyOf(topics.names());
-        Stream.concat(seen.attempts().stream().map(Attempt::topic), claims.uniqueKeys().stream())
+        Stream.concat(seen.attempts().stream().map(Attempt::topic), expectations.uniqueKeys().stream())
                 .distinct()
                 .filter(existing::contains)
                 .forEach(name -> topics.describe(name)
                         .ifPresent(topic -> logs.put(name, TopicLog.read(topics, topic, hasTransactions))));
         Findings findings = new Findings();
-        checkWrites(seen, logs, claims, findings);
-        List<Claims.Name> processed = claims.processed();
+        checkWrites(seen, logs, expectations, findings);
+        List<Expectations.Name> processed = expectations.processed();
         if (processed != null) {
-            String group = claims.group().isEmpty() ? onlyGroup() : claims.group();
+            String group = expectations.group().isEmpty() ? onlyGroup() : expectations.group();
             if (groups.shareGroups().contains(group)) {
                 List<Queue> queues = groups.queues(group);
                 List<TopicLog> read = queues.stream()
@@ -73,11 +73,11 @@ public final class Checkers {
                 new CommitChecker(seen, group, read, processed, findings)
                         .checkQueues(
                                 queues,
-                                claims.isExactlyOnce()
+                                expectations.isExactlyOnce()
                                         ? CommitChecker.Repetition.FORBIDDEN
                                         : CommitChecker.Repetition.ALLOWED);
             } else {
-                checkCommits(seen, logs, groups.await(group, Duration.ZERO), claims, processed, findings);
+                checkCommits(seen, logs, groups.await(group, Duration.ZERO), expectations, processed, findings);
             }
         }
         all.addAll(0, findings.toList());
@@ -88,8 +88,8 @@ public final class Checkers {
     }
 
     private static void checkWrites(
-            Evidence.Snapshot seen, Map<String, TopicLog> logs, Claims claims, Findings findings) {
-        for (String name : claims.uniqueKeys()) {
+            Evidence.Snapshot seen, Map<String, TopicLog> logs, Expectations expectations, Findings findings) {
+        for (String name : expectations.uniqueKeys()) {
             if (!logs.containsKey(name)) {
                 throw Topology.unknown("topic", name, List.copyOf(logs.keySet()));
             }
@@ -98,12 +98,12 @@ public final class Checkers {
         for (TopicLog log : logs.values()) {
             writes.add(new WriteChecker(seen, log, findings));
             writes.getLast().check();
-            if (claims.uniqueKeys().contains(log.name())) {
+            if (expectations.uniqueKeys().contains(log.name())) {
                 writes.getLast().checkUniqueKeys();
             }
         }
         var errors = new SendErrorChecker(seen, logs.values(), writes, findings);
-        List<String> sent = claims.sent();
+        List<String> sent = expectations.sent();
         if (sent == null) {
             errors.checkAbandoned();
         } else {
@@ -115,8 +115,8 @@ public final class Checkers {
             Evidence.Snapshot seen,
             Map<String, TopicLog> logs,
             DescribeGroupResponse group,
-            Claims claims,
-            List<Claims.Name> processed,
+            Expectations expectations,
+            List<Expectations.Name> processed,
             Findings findings) {
         Map<TopicPartition, Long> committed = groups.committed(group.getGroup());
         List<TopicLog> read = Stream.concat(
@@ -133,7 +133,7 @@ public final class Checkers {
                 .anyMatch(event -> CRASHES.contains(event.getCause()));
         boolean isOnlyRebalanced =
                 !hasCrashed && !seen.consumption().hasDisturbedCommits && group.getHistoryCount() > 1;
-        CommitChecker.Repetition repetition = claims.isExactlyOnce()
+        CommitChecker.Repetition repetition = expectations.isExactlyOnce()
                 ? CommitChecker.Repetition.FORBIDDEN
                 : isOnlyRebalanced ? CommitChecker.Repetition.AFTER_REBALANCE : CommitChecker.Repetition.ALLOWED;
         new CommitChecker(seen, group.getGroup(), read, processed, findings).check(committed, repetition);

@@ -5,9 +5,9 @@ import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.testkit.cluster.Topics;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
-import dev.balsa.testkit.verdict.Claims.Name;
 import dev.balsa.testkit.verdict.Consumption.Commit;
 import dev.balsa.testkit.verdict.Consumption.GroupPartition;
+import dev.balsa.testkit.verdict.Expectations.Name;
 import dev.balsa.testkit.verdict.Finding.Kind;
 import dev.balsa.testkit.verdict.Findings.Details;
 import dev.balsa.testkit.verdict.TopicLog.Stored;
@@ -71,9 +71,9 @@ final class CommitChecker {
 
     private static List<Name> names(TopicLog log, Stored record) {
         return Stream.<Name>of(
-                        new Claims.Position(log.name(), record.partition(), record.offset()),
-                        new Claims.Text(record.content().key()),
-                        new Claims.Text(record.content().value()))
+                        new Expectations.Position(log.name(), record.partition(), record.offset()),
+                        new Expectations.Text(record.content().key()),
+                        new Expectations.Text(record.content().value()))
                 .distinct()
                 .toList();
     }

@@ -146,7 +146,7 @@ public final class Evidence {
      */
     public synchronized void onIntercepted(
             RequestKey key, RequestAction action, String error, String rule, boolean isHeld) {
-        Attempt.Outcome silence = isHeld ? Attempt.Outcome.ABANDONED : Attempt.Outcome.UNANSWERED;
+        Attempt.Outcome silence = isHeld ? Attempt.Outcome.ABANDONED : Attempt.Outcome.NO_RESPONSE;
         update(key, (_, attempt) -> switch (action.kind()) {
             case PROCEED -> attempt.with(attempt.outcome(), attempt.error(), rule);
             // Unless the client is still there, in which case the response revises this.
@@ -251,7 +251,8 @@ public final class Evidence {
     public synchronized void onUndelivered(RequestKey key, boolean wasHeld) {
         update(
                 key,
-                (_, attempt) -> attempt.with(wasHeld ? Attempt.Outcome.ABANDONED : Attempt.Outcome.UNANSWERED, "", ""));
+                (_, attempt) ->
+                        attempt.with(wasHeld ? Attempt.Outcome.ABANDONED : Attempt.Outcome.NO_RESPONSE, "", ""));
     }
 
     private void update(RequestKey key, BiFunction<Integer, Attempt, Attempt> change) {

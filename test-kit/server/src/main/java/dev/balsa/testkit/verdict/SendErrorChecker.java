@@ -51,7 +51,7 @@ final class SendErrorChecker {
 
     /**
      * Without the application's word, every record that it gave up on is suspect, unless its value is in another topic,
-     * as a dead letter is, or its transaction has failed with it.
+     * as a dead-letter record is, or its transaction has failed with it.
      */
     void checkAbandoned() {
         for (Send send : abandoned) {
@@ -60,7 +60,7 @@ final class SendErrorChecker {
                     .getOrDefault(send.record().content().value(), Set.of())
                     .stream()
                     .anyMatch(topic -> !topic.equals(attempt.topic()) && isWrittenAfter(send, topic));
-            if ((attempt.outcome() == Outcome.FAILED || attempt.outcome() == Outcome.UNANSWERED)
+            if ((attempt.outcome() == Outcome.FAILED || attempt.outcome() == Outcome.NO_RESPONSE)
                     && attempt.transactionalId().isEmpty()
                     && !isElsewhere
                     && !evidence.faultAround(attempt, Integer.MAX_VALUE).isEmpty()) {
@@ -111,7 +111,7 @@ final class SendErrorChecker {
         }
     }
 
-    private void report(Send send, String claim, String remedy) {
+    private void report(Send send, String detail, String remedy) {
         Attempt attempt = send.attempt();
         findings.add(
                 Kind.SEND_ERROR_IGNORED,
@@ -120,7 +120,7 @@ final class SendErrorChecker {
                 () -> new Details(
                         send.quoted() + " is not in " + attempt.topic() + ": its send "
                                 + (attempt.error().isEmpty() ? "got no response" : "failed with " + attempt.error())
-                                + " and was not repeated" + claim,
+                                + " and was not repeated" + detail,
                         evidence.faultAround(attempt, Integer.MAX_VALUE),
                         remedy,
                         List.of(attempt.event())));

@@ -11,14 +11,14 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** The HTML page of a verdict: its findings, a chart with one lane per client, and the events. Self-contained. */
+/** The HTML page of a verdict: its findings, a chart with one row per client, and the events. Self-contained. */
 public final class TimelinePage {
     public static final int WIDTH = 1_000;
     public static final int LABEL_WIDTH = 190;
-    public static final int LANE_HEIGHT = 24;
+    public static final int ROW_HEIGHT = 24;
 
     private static final int MAX_EVENTS = 1_000;
-    private static final int MAX_LANES = 20;
+    private static final int MAX_ROWS = 20;
     private static final int NEIGHBOURS = 10;
     private static final int TICKS = 5;
 
@@ -26,7 +26,7 @@ public final class TimelinePage {
     private final int total;
     private final Set<Integer> cited = new HashSet<>();
     private final List<Event> shown;
-    private final List<String> lanes;
+    private final List<String> rows;
     private final long firstMs;
     private final long spanMs;
 
@@ -51,9 +51,9 @@ public final class TimelinePage {
                 .sorted()
                 .map(events::get)
                 .toList();
-        lanes = Stream.concat(Stream.of(Event.FAULTS), shown.stream().map(Event::actor))
+        rows = Stream.concat(Stream.of(Event.FAULTS), shown.stream().map(Event::actor))
                 .distinct()
-                .limit(MAX_LANES)
+                .limit(MAX_ROWS)
                 .toList();
         firstMs = shown.isEmpty() ? 0 : shown.getFirst().atMs();
         // A late recovery would squeeze the requests into a corner, so it is drawn at the edge.
@@ -81,8 +81,8 @@ public final class TimelinePage {
         return total - shown.size();
     }
 
-    public List<String> lanes() {
-        return lanes;
+    public List<String> rows() {
+        return rows;
     }
 
     public boolean isCited(Event event) {
@@ -100,10 +100,10 @@ public final class TimelinePage {
         return LABEL_WIDTH + 10 + Math.min(atMs - firstMs, spanMs) * (WIDTH - LABEL_WIDTH - 40) / spanMs;
     }
 
-    /** The middle of an actor's lane. Actors beyond the last lane share it. */
+    /** The middle of an actor's row. Actors beyond the last row share it. */
     public int y(String actor) {
-        int lane = lanes.contains(actor) ? lanes.indexOf(actor) : lanes.size() - 1;
-        return LANE_HEIGHT * lane + LANE_HEIGHT / 2;
+        int row = rows.contains(actor) ? rows.indexOf(actor) : rows.size() - 1;
+        return ROW_HEIGHT * row + ROW_HEIGHT / 2;
     }
 
     public static String label(String actor) {

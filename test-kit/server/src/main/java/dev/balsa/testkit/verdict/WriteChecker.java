@@ -109,7 +109,7 @@ final class WriteChecker {
                 List.of(attempt.event()));
     }
 
-    /** Whether the broker has answered with the offset of a different record that the client had sent before. */
+    /** Whether the broker has responded with the offset of a different record that the client had sent before. */
     private boolean hasReusedSequence(Send send) {
         Attempt attempt = send.attempt();
         Stored other = log.partitions().get(attempt.partition()).records().get(attempt.baseOffset() + send.index());

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param uniqueKeys topics in which no key may occur twice
  * @param isExactlyOnce whether a record must not be processed twice even after a crash
  */
-public record Claims(
+public record Expectations(
         @Nullable List<Name> processed,
         String group,
         @Nullable List<String> sent,
         List<String> uniqueKeys,
         boolean isExactlyOnce) {
-    public static final Claims NONE = new Claims(null, "", null, List.of(), false);
+    public static final Expectations NONE = new Expectations(null, "", null, List.of(), false);
 
     /** Names a record. */
     public sealed interface Name {}
@@ -32,14 +32,16 @@ public record Claims(
     record Position(String topic, int partition, long offset) implements Name {}
 
     /** @throws ControlException if a field is malformed */
-    public static Claims of(Arguments arguments) {
+    public static Expectations of(Arguments arguments) {
         arguments.only("processed", "group", "sent", "unique_keys", "exactly_once");
         if (!arguments.has("processed") && (arguments.has("group") || arguments.has("exactly_once"))) {
             throw ControlException.invalid("\"group\" and \"exactly_once\" need \"processed\"; add it");
         }
-        return new Claims(
+        return new Expectations(
                 arguments.has("processed")
-                        ? arguments.list("processed").stream().map(Claims::name).toList()
+                        ? arguments.list("processed").stream()
+                                .map(Expectations::name)
+                                .toList()
                         : null,
                 arguments.textOrEmpty("group"),
                 arguments.has("sent") ? arguments.texts("sent") : null,

@@ -7,10 +7,10 @@ import java.util.List;
  * What a test knows about its application, for the verdict to compare with the logs. Immutable.
  *
  * <pre>{@code
- * balsa.check(claims().processed(billing.invoiced()));
+ * balsa.check(expectations().processed(billing.invoiced()));
  * }</pre>
  */
-public final class Claims {
+public final class Expectations {
     private final Json fields;
 
     /**
@@ -22,22 +22,22 @@ public final class Claims {
      */
     public record Position(String topic, int partition, long offset) {}
 
-    private Claims(Json fields) {
+    private Expectations(Json fields) {
         this.fields = fields;
     }
 
-    /** Returns claims that say nothing yet. */
-    public static Claims claims() {
-        return new Claims(Json.EMPTY);
+    /** Returns empty expectations, to which the other methods add. */
+    public static Expectations expectations() {
+        return new Expectations(Json.EMPTY);
     }
 
     /** Lists the whole key or value of each record that the application has processed, once per time. */
-    public Claims processed(Collection<String> keysOrValues) {
+    public Expectations processed(Collection<String> keysOrValues) {
         return with("processed", List.copyOf(keysOrValues));
     }
 
     /** Replaces {@link #processed} for records that are not text. */
-    public Claims processedPositions(Collection<Position> positions) {
+    public Expectations processedPositions(Collection<Position> positions) {
         return with(
                 "processed",
                 positions.stream()
@@ -48,22 +48,22 @@ public final class Claims {
     }
 
     /** Names the group that has processed the records, if there are several. */
-    public Claims group(String group) {
+    public Expectations group(String group) {
         return with("group", group);
     }
 
     /** Forbids processing a record twice, even after a crash. */
-    public Claims exactlyOnce() {
+    public Expectations exactlyOnce() {
         return with("exactly_once", true);
     }
 
     /** Lists the keys or values that the application has reported as written. Other sends may then fail. */
-    public Claims sent(Collection<String> keysOrValues) {
+    public Expectations sent(Collection<String> keysOrValues) {
         return with("sent", List.copyOf(keysOrValues));
     }
 
     /** Names the topics in which no key may occur twice, for output whose value differs each time. */
-    public Claims uniqueKeys(String... topics) {
+    public Expectations uniqueKeys(String... topics) {
         return with("unique_keys", List.of(topics));
     }
 
@@ -71,8 +71,8 @@ public final class Claims {
         return fields;
     }
 
-    private Claims with(String name, Object value) {
-        return new Claims(fields.with(name, value));
+    private Expectations with(String name, Object value) {
+        return new Expectations(fields.with(name, value));
     }
 
     @Override
