@@ -12,7 +12,7 @@ import uuid
 BLOCK = 4096
 BLOCK_HEADER = 64
 ENTRY_HEADER = 64
-JOURNAL_FORMATS = (3, 4)
+JOURNAL_FORMAT = 4
 RECORD_NAMES = {
     1: "groups", 2: "hard state", 3: "entries", 4: "truncated", 5: "commit hint",
     6: "group created", 7: "group dropped", 8: "group state", 9: "checkpoint", 10: "log reset",
@@ -92,7 +92,7 @@ def read_block(block, number, generation, owner):
         return None
     require(checksum == crc32c(block[8:]), f"block {number} of generation {generation} is corrupt")
     require((magic, block_owner, in_file) == (0x424A4231, owner, number), f"block {number} has an unexpected header")
-    require(version in JOURNAL_FORMATS, f"block {number} has the unknown journal format {version}")
+    require(version == JOURNAL_FORMAT, f"block {number} has the unknown journal format {version}")
     return lsn, durable, in_frame, count, length, flags
 
 

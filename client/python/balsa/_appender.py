@@ -62,9 +62,6 @@ class Appender:
             response = self._cluster.request(pb.InitProducerRequest(), pb.InitProducerResponse, timeout)
         except BalsaError as error:
             raise BalsaError(error.reason, error.message) from None
-        if not response.supports_conditional_append:
-            message = "append needs feature level 9; upgrade the brokers and run 'balsa cluster features --upgrade'"
-            raise BalsaError("UNSUPPORTED_VERSION", message)
         return _Identity(response.producer_id)
 
     def _write(self, partition: TopicPartition, write: pb.PartitionWrite, deadline: float) -> int:

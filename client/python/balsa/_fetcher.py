@@ -355,7 +355,7 @@ class Fetcher:
 
     def _rejected(self, route: Route, cursor: Cursor, error: AttemptError) -> None:
         if route.rack and (cursor.replica or not error.retriable):
-            # Only a leader's error may reset or fail the partition. Older brokers also reject follower reads.
+            # Only a leader's error may reset or fail the partition.
             self._choose(cursor, "")
         elif error.reason == "OFFSET_OUT_OF_RANGE" and self._auto_reset != "none":
             log.warning("Resetting %s to %s: %s", cursor.partition, self._auto_reset, error.message)

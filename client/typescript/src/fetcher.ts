@@ -346,8 +346,7 @@ function choose(state: PartitionState, follower: string): void {
 }
 
 /**
- * Returns true if the fetch is to be repeated without the rack. Only a leader's error may reset or fail the partition,
- * and older brokers reject follower reads.
+ * Returns true if the fetch is to be repeated without the rack. Only a leader's error may reset or fail the partition.
  */
 function fallBack(session: FetchSession, state: PartitionState, error: BalsaError): boolean {
   if (!session.rack || (!state.replica && error.retriable)) return false;

@@ -32,8 +32,6 @@ export interface WriterContext {
   urgent(): boolean;
   /** Returns the producer's id; a new one if the current one is `exhausted`. */
   producerId(exhausted: bigint | undefined): Promise<bigint>;
-  /** Rejects if a broker might ignore a `Precondition`. */
-  requireConditionalAppend(): Promise<void>;
 }
 
 interface Precondition {
@@ -183,7 +181,6 @@ export class PartitionWriter {
     const idempotent = acks === AckLevel.QUORUM;
     let mayBeWritten = false;
     return cluster.retry(limits, async () => {
-      if (precondition) await untilCancelled(this.#context.requireConditionalAppend(), limits.signal);
       if (this.#transaction) this.#transaction.throwIfFailed();
       else if (idempotent) await this.#prepareSequence(records.length, limits.signal);
       try {

@@ -72,7 +72,6 @@ export class Producer implements AsyncDisposable {
   readonly #transactions: Transactions | undefined;
   #producerId: bigint | undefined;
   #initializing: Promise<bigint> | undefined;
-  #supportsConditionalAppend = false;
   #flushes = 0;
   #unreported: { first: BalsaError; count: number; definitelyNotWritten: boolean } | undefined;
   #closing: Promise<void> | undefined;
@@ -107,7 +106,6 @@ export class Producer implements AsyncDisposable {
       ready: new Condition(),
       urgent: () => this.#flushes > 0 || this.#buffer.contended,
       producerId: (exhausted) => this.#initProducer(exhausted),
-      requireConditionalAppend: () => this.#requireConditionalAppend(),
     };
     const timeoutMs = integer('transactionTimeoutMs', options.transactionTimeoutMs ?? 60_000, 1, MAX_INT32);
     if (options.transactionalId === undefined) return;
@@ -383,21 +381,11 @@ export class Producer implements AsyncDisposable {
     this.#initializing ??= this.#cluster
       .call(ProduceService.method.initProducer, {}, { deadline })
       .then(
-        ({ producerId, supportsConditionalAppend }) => {
-          this.#supportsConditionalAppend = supportsConditionalAppend;
-          return (this.#producerId = producerId);
-        },
+        ({ producerId }) => (this.#producerId = producerId),
         (error: unknown) => Promise.reject(amend(error, { definitelyNotWritten: true })),
       )
       .finally(() => (this.#initializing = undefined));
     return this.#initializing;
-  }
-
-  async #requireConditionalAppend(): Promise<void> {
-    // The cluster may have been upgraded since the last response.
-    if (!this.#supportsConditionalAppend) await this.#initProducer(this.#producerId);
-    if (this.#supportsConditionalAppend) return;
-    throw new BalsaError('UNSUPPORTED_VERSION', 'append needs feature level 9. Run balsa cluster features --upgrade.');
   }
 
   #topic(name: string) {

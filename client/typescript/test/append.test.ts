@@ -97,14 +97,3 @@ test('the write after a cancelled append is not taken for its retry', async (t) 
   assert.equal((await fixture.log()).at(-1), 'c');
 });
 
-test('nothing is sent to a cluster that might ignore the condition', async (t) => {
-  const fixture = await Fixture.start(t);
-  const producer = fixture.producer();
-  fixture.intercept(initProducer, async (_, forward) => ({ ...(await forward()), supportsConditionalAppend: false }));
-  await assert.rejects(producer.append(fixture.topic, 0, records('x'), 0n), {
-    reason: 'UNSUPPORTED_VERSION',
-    ...NO_EFFECT,
-  });
-  fixture.intercept(initProducer);
-  assert.equal(await producer.append(fixture.topic, 0, records('a'), 0n), 1n);
-});

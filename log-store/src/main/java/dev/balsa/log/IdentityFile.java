@@ -14,13 +14,7 @@ final class IdentityFile {
      * Format version of the whole directory, raised with every incompatible change. Files also carry their own
      * versions, so that one copied from another version is detected.
      */
-    static final int VERSION = 4;
-
-    /**
-     * Like {@link #VERSION}, plus the list of the broker's directories. A separate version, because a reader that
-     * ignored the list would start without the other directories.
-     */
-    static final int MULTI_DIRECTORY_VERSION = 5;
+    static final int VERSION = 6;
 
     static final int MAX_BYTES = 1 << 20;
 
@@ -32,15 +26,14 @@ final class IdentityFile {
 
     static byte[] encode(Identity identity) {
         StringBuilder text = new StringBuilder(HEAD);
-        boolean isSingleDirectory = identity.directories().size() == 1;
-        line(text, "version", Integer.toString(isSingleDirectory ? VERSION : MULTI_DIRECTORY_VERSION));
+        line(text, "version", Integer.toString(VERSION));
         line(text, "cluster.id", identity.clusterId());
         line(text, "broker.id", Integer.toString(identity.brokerId()));
         line(text, "incarnation", identity.incarnation().toString());
         for (String controller : identity.initialControllers()) {
             line(text, "initial.controller", controller);
         }
-        if (!isSingleDirectory) {
+        if (identity.directories().size() > 1) {
             line(text, "directory.id", identity.directory().toString());
             identity.directories().forEach(id -> line(text, "directory", id.toString()));
         }
@@ -85,7 +78,7 @@ final class IdentityFile {
         if (clusterId == null || incarnation == null || brokerId < 0) {
             throw corrupt(path, "a line is missing");
         }
-        if (version == VERSION) {
+        if (directory == null && directories.isEmpty()) {
             return new Identity(clusterId, brokerId, incarnation, controllers);
         }
         if (directory == null
@@ -97,14 +90,10 @@ final class IdentityFile {
     }
 
     private static void requireReadable(int version, String path) throws IOException {
-        if (version != VERSION && version != MULTI_DIRECTORY_VERSION) {
-            throw new IOException(path + " has the format version " + version + ", this version of Balsa reads "
-                    + VERSION + " and " + MULTI_DIRECTORY_VERSION + " only. "
-                    + (version > MULTI_DIRECTORY_VERSION
-                            ? "A newer Balsa wrote it: start that one."
-                            : "An older Balsa wrote it, and no version upgrades it in place: start that one, or start with an empty"
-                                    + " directory and let the broker join as a new replica.")
-                    + " Nothing was changed.");
+        if (version != VERSION) {
+            throw new IOException(path + " has format version " + version + ", but this version of Balsa reads only "
+                    + VERSION + ". Start the " + (version > VERSION ? "newer" : "older")
+                    + " version that wrote it, or use an empty directory. Nothing was changed.");
         }
     }
 

@@ -41,7 +41,7 @@ class DataDirectoryTest {
 
     @Test
     void rejectsOtherVersionsWithRemedy() throws IOException {
-        for (int version : new int[] {IdentityFile.VERSION - 1, IdentityFile.MULTI_DIRECTORY_VERSION + 1}) {
+        for (int version : new int[] {IdentityFile.VERSION - 1, IdentityFile.VERSION + 1}) {
             CrashFs other = new CrashFs(1);
             DataDirectory.format(other, DIRECTORY, IDENTITY);
             Path file = DIRECTORY.resolve("balsa.properties");
@@ -59,7 +59,8 @@ class DataDirectoryTest {
             String message = String.valueOf(rejected.getMessage());
             assertTrue(message.contains("format version " + version), message);
             assertTrue(
-                    message.contains(version < IdentityFile.VERSION ? "An older Balsa wrote it" : "start that one"),
+                    message.contains(
+                            version < IdentityFile.VERSION ? "Start the older version" : "Start the newer version"),
                     message);
         }
     }
@@ -128,18 +129,6 @@ class DataDirectoryTest {
             assertRejected("corrupt", () -> DataDirectory.open(disk, DIRECTORY));
             disk.flipBit(file, i, i % 8);
         }
-    }
-
-    @Test
-    void rejectsNewerVersion() throws IOException {
-        int later = IdentityFile.MULTI_DIRECTORY_VERSION + 1;
-        String text = new String(IdentityFile.encode(IDENTITY), StandardCharsets.UTF_8)
-                .replace("version=" + IdentityFile.VERSION, "version=" + later);
-        String body = text.substring(0, text.lastIndexOf("checksum="));
-        var crc = new java.util.zip.CRC32C();
-        crc.update(body.getBytes(StandardCharsets.UTF_8));
-        write("balsa.properties", body + String.format("checksum=%08x%n", crc.getValue()));
-        assertRejected("format version " + later, () -> DataDirectory.open(disk, DIRECTORY));
     }
 
     @Test

@@ -4,7 +4,6 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.time.ClusterTime;
@@ -54,7 +53,7 @@ public final class BackupScheduler {
 
     public void tick() {
         MetadataImage image = broker.metadata().image();
-        if (broker.controller().leadingTerm() == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
+        if (broker.controller().leadingTerm() == 0 || !image.isInitialized()) {
             return;
         }
         if (mayDelete.getAsBoolean()) {

@@ -6,7 +6,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ManifestListing;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -108,7 +107,7 @@ public final class GarbageCollector {
             }
             return;
         }
-        if (term == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE || image.isStoreFrozen()) {
+        if (term == 0 || !image.isInitialized() || image.isStoreFrozen()) {
             deferred = null;
             emptySinceNanos.clear();
             failures = 0;

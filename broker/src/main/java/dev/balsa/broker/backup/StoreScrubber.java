@@ -6,7 +6,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
@@ -162,7 +161,7 @@ public final class StoreScrubber {
             checkDueNanos = broker.clock().nanos();
             recheckDueNanos = checkDueNanos;
         }
-        if (term == 0 || broker.objects().url().isEmpty() || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
+        if (term == 0 || broker.objects().url().isEmpty()) {
             return;
         }
         if (countedVersion != image.version()) {

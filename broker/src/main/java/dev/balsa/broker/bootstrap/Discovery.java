@@ -13,9 +13,7 @@ public interface Discovery {
         /** The connection was rejected or lost, or led to the wrong node. */
         ERROR,
         /** There was no response in time. */
-        TIMEOUT,
-        /** The peer is up but predates the discovery service. */
-        UNSUPPORTED
+        TIMEOUT
     }
 
     /** Returns the nodes to probe, each with at least one host:port, in order of preference. */

@@ -1,7 +1,6 @@
 package dev.balsa.broker.bootstrap;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.internal.v1.LineageState;
@@ -12,7 +11,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.function.IntSupplier;
 import java.util.zip.CRC32C;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
@@ -20,28 +18,21 @@ import java.util.zip.InflaterInputStream;
 /**
  * The file {@code balsa.history}: two preallocated slots that are overwritten in turn, so that an update survives a
  * torn write and needs no free space. A slot holds CRC32C (4 bytes), version (4), sequence number (8), length (4) and a
- * {@link LineageState}. In version 2 the state is compressed with zlib; that is used only if it would not fit
- * otherwise. Not thread-safe.
+ * {@link LineageState}, compressed with zlib. Not thread-safe.
  */
 final class LineageFile {
     static final String NAME = "balsa.history";
     static final int SLOT_BYTES = 256 << 10;
     private static final int HEADER_BYTES = 20;
-    static final int MAX_STATE_BYTES = SLOT_BYTES - HEADER_BYTES;
-    private static final int VERSION = 1;
-    private static final int COMPRESSED_VERSION = 2;
+    private static final int MAX_STATE_BYTES = SLOT_BYTES - HEADER_BYTES;
+    private static final int VERSION = 2;
 
     private final FileIo io;
     private final Path directory;
     private final Path path;
-    private final IntSupplier featureLevel;
     private long sequence = -1;
-    private boolean omitsPeers;
-    /** Proves the feature level while the local metadata is behind, as after a rebuild of the state database. */
-    private boolean wasCompressed;
 
-    LineageFile(FileIo io, Path directory, IntSupplier featureLevel) {
-        this.featureLevel = featureLevel;
+    LineageFile(FileIo io, Path directory) {
         this.io = io;
         this.directory = directory;
         this.path = directory.resolve(NAME);
@@ -67,15 +58,14 @@ final class LineageFile {
                 if (length < 0 || length > MAX_STATE_BYTES || checksum != checksum(slot, length)) {
                     continue;
                 }
-                if (version != VERSION && version != COMPRESSED_VERSION) {
+                if (version != VERSION) {
                     throw new IOException(
-                            path + " has format version " + version + ". Start the newer Balsa that wrote it.");
+                            path + " has format version " + version + ". Start the version of Balsa that wrote it.");
                 }
-                wasCompressed |= version == COMPRESSED_VERSION;
                 if (number > sequence) {
                     sequence = number;
                     InputStream bytes = new ByteArrayInputStream(slot.array(), HEADER_BYTES, length);
-                    try (InputStream in = version == VERSION ? bytes : new InflaterInputStream(bytes)) {
+                    try (InputStream in = new InflaterInputStream(bytes)) {
                         newest = LineageState.parseFrom(in);
                     }
                 }
@@ -89,40 +79,20 @@ final class LineageFile {
         return newest;
     }
 
-    /**
-     * Durably replaces the state. Returns false, and writes nothing, if it does not fit even when compressed. Below the
-     * feature level for compression, the file omits the first peers instead, as earlier versions do.
-     */
+    /** Durably replaces the state. Returns false, and writes nothing, if it does not fit. */
     boolean write(LineageState state) throws IOException {
         long next = sequence + 1;
         ByteBuffer slot = encode(next, state);
         if (slot.remaining() > SLOT_BYTES) {
             return false;
         }
-        boolean mustOmit = state.getSerializedSize() > MAX_STATE_BYTES && !mayCompress();
-        if (mustOmit) {
-            LineageState.Builder shortened = state.toBuilder();
-            while (shortened.build().getSerializedSize() > MAX_STATE_BYTES) {
-                shortened.removePeers(0);
-            }
-            slot = encode(next, shortened.build());
-        }
+
         try (FileHandle file = io.open(path)) {
             file.write(slot, (next % 2) * SLOT_BYTES);
             file.force();
         }
         sequence = next;
-        omitsPeers = mustOmit;
         return true;
-    }
-
-    /** Whether the feature level has been raised since a write that had to omit peers. */
-    boolean canAddOmittedPeers() {
-        return omitsPeers && mayCompress();
-    }
-
-    private boolean mayCompress() {
-        return wasCompressed || featureLevel.getAsInt() >= FeatureLevel.COMPRESSED_LINEAGES;
     }
 
     private void create() throws IOException {
@@ -140,14 +110,9 @@ final class LineageFile {
     }
 
     private static ByteBuffer encode(long number, LineageState state) throws IOException {
-        boolean fits = state.getSerializedSize() <= MAX_STATE_BYTES;
-        byte[] bytes = fits ? state.toByteArray() : compress(state);
+        byte[] bytes = compress(state);
         ByteBuffer slot = ByteBuffer.allocate(HEADER_BYTES + bytes.length);
-        slot.putInt(0)
-                .putInt(fits ? VERSION : COMPRESSED_VERSION)
-                .putLong(number)
-                .putInt(bytes.length)
-                .put(bytes);
+        slot.putInt(0).putInt(VERSION).putLong(number).putInt(bytes.length).put(bytes);
         return slot.putInt(0, checksum(slot, bytes.length)).flip();
     }
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,17 +47,11 @@ public final class LineageStore {
      *
      * @param start random id, time and recovered journal positions of this start
      * @param positions the current durable position of each journal; called on any thread
-     * @param featureLevel the level in the local metadata; called on any thread
      */
     public static LineageStore open(
-            FileIo io,
-            Path directory,
-            NodeState self,
-            DirectoryStart start,
-            Supplier<List<Long>> positions,
-            IntSupplier featureLevel)
+            FileIo io, Path directory, NodeState self, DirectoryStart start, Supplier<List<Long>> positions)
             throws IOException {
-        LineageFile file = new LineageFile(io, directory, featureLevel);
+        LineageFile file = new LineageFile(io, directory);
         LineageState.Builder state = file.read().toBuilder();
         DirectoryLineage.Builder own = state.getOwnBuilder()
                 .setNodeId(self.getNodeId())
@@ -187,7 +180,7 @@ public final class LineageStore {
 
     /** Makes all changes durable. Blocks. */
     public synchronized void flush() throws IOException {
-        if (dirty || file.canAddOmittedPeers()) {
+        if (dirty) {
             write();
         }
     }

@@ -221,8 +221,8 @@ public final class Prober implements AutoCloseable {
                         } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
                             misdirected.remove(id);
                             // The node may have moved and left its address to another server, so try the next one.
-                            failed(id, peer, "it runs an older version of Balsa, or this is not its peer.listener");
-                            discovery.onFailure(id, Discovery.ProbeFailure.UNSUPPORTED);
+                            failed(id, peer, "this is not its peer.listener");
+                            discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
                         } else {
                             Throwable cause = status.getCause();
                             String problem =

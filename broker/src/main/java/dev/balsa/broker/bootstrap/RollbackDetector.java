@@ -254,9 +254,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     @Override
     public void onFailure(int nodeId, ProbeFailure failure) {
         reportingDuplicate.remove(nodeId);
-        if (failure == ProbeFailure.UNSUPPORTED) {
-            checked.add(nodeId);
-        } else if (prober.nowMs() >= checkUntilMs) {
+        if (prober.nowMs() >= checkUntilMs) {
             // One error proves little: a starting peer drops its connections when its broker takes over the port.
             long failingMs = prober.nowMs() - failingSinceMs.computeIfAbsent(nodeId, _ -> prober.nowMs());
             if (failure == ProbeFailure.TIMEOUT || failingMs >= retryMs) {
@@ -296,10 +294,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (store.fenced().containsKey(new UUID(hello.getIncarnationHigh(), hello.getIncarnationLow()).toString())) {
             return false;
         }
-        if (hello.getJournalPositionsCount() == 0) {
-            // An older version, during a rolling upgrade.
-            return true;
-        }
+
         DirectoryLineage peer = admitted.get(hello.getBrokerId());
         // A VM that resumes from a memory snapshot has the admitted start id, but older positions.
         return peer != null

@@ -18,7 +18,6 @@ import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -73,11 +72,7 @@ final class CommandEvaluator {
         if (decision.result() instanceof CommandResult.TopicChanged changed) {
             TieringOptions.check(image, changed.topic(), settings.hasObjectStore());
         }
-        if (command instanceof RegisterBroker) {
-            decision = withFirstAdministrator(image, decision);
-        }
-        FeatureControl.checkEnabled(image, decision.records());
-        return decision;
+        return command instanceof RegisterBroker ? withFirstAdministrator(image, decision) : decision;
     }
 
     /**
@@ -139,7 +134,7 @@ final class CommandEvaluator {
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
             case ControllerCommand.CancelReassignment cancel -> ReassignmentControl.cancel(image, cancel);
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
-            case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), FeatureRange.SUPPORTED);
+            case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), settings.featureLevels());
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case ControllerCommand.ChangeBackups change -> changeBackups(image, change);
             case ControllerCommand.Restore restore ->
@@ -200,13 +195,13 @@ final class CommandEvaluator {
                     "broker " + requested.id()
                             + " was decommissioned; to add it again, start it with an empty data directory");
         }
-        List<MetadataRecord> records = new ArrayList<>(FeatureControl.admit(image, requested, FeatureRange.SUPPORTED));
+        List<MetadataRecord> records =
+                new ArrayList<>(FeatureControl.admit(image, requested, settings.featureLevels()));
         BrokerRegistration known = image.broker(requested.id());
         List<MetadataRecord> growth =
                 settings.growsInternalTopics() ? ReassignmentControl.growInternalTopics(image, requested) : List.of();
-        BrokerRegistration stored = requested.storedAt(
-                new ImageBuilder(image).applyAll(records).image().featureLevel());
-        if (stored.equals(known)) {
+
+        if (requested.equals(known)) {
             return new CommandDecision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
@@ -222,7 +217,7 @@ final class CommandEvaluator {
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(stored));
+        records.add(new BrokerRegistered(requested));
         records.addAll(growth);
         return new CommandDecision(records, new CommandResult.BrokerRegistered());
     }

@@ -7,7 +7,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -40,7 +39,6 @@ final class ConfigControl {
     private static final int MAX_SUGGESTED_LENGTH = 64;
 
     private static final int CHARS_PER_PARTITION = 120;
-    private static final int MAX_BASELINE_BATCH_BYTES = 8 << 20;
 
     private ConfigControl() {}
 
@@ -82,7 +80,6 @@ final class ConfigControl {
         SortedMap<String, String> after = DeadLetterTopics.protect(image, topic.name(), requested);
         boolean writes = !validateOnly && !after.equals(before);
         checkLags(before, after);
-        checkLevels(image, after);
         checkLengths(after, topic.partitions().size());
         String minInSync = TopicOption.MIN_INSYNC_REPLICAS.key();
         if (!Objects.equals(before.get(minInSync), after.get(minInSync))) {
@@ -104,7 +101,6 @@ final class ConfigControl {
         SortedMap<String, String> checked =
                 apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
         checkLags(Map.of(), checked);
-        checkLevels(image, checked);
         return DeadLetterTopics.protect(image, name, checked);
     }
 
@@ -116,7 +112,6 @@ final class ConfigControl {
         SortedMap<String, String> before = apply(image, scope, Map.of(), ConfigChange.of(original, List.of()));
         SortedMap<String, String> after = apply(image, scope, before, ConfigChange.of(overrides, List.of()));
         checkLags(before, after);
-        checkLevels(image, after);
         return DeadLetterTopics.protect(image, name, after);
     }
 
@@ -196,26 +191,6 @@ final class ConfigControl {
             throw invalid("min.compaction.lag.ms (" + minLagMs + ") must not exceed max.compaction.lag.ms (" + maxLagMs
                     + ")");
         }
-    }
-
-    private static void checkLevels(MetadataImage image, Map<String, String> configs) throws FailureException {
-        for (TopicOption<?> option : TopicOption.values()) {
-            if (!isBaseline(option, configs)) {
-                FeatureControl.checkLevel(
-                        "this value of " + option.key(), FeatureLevel.KAFKA_ADMINISTRATION, image.featureLevel());
-            }
-        }
-    }
-
-    /** A broker of the baseline ignores the options that it does not know, and fails on values outside its ranges. */
-    private static boolean isBaseline(TopicOption<?> option, Map<String, String> configs) {
-        return switch (option.key()) {
-            case "retention.bytes" -> number(configs, option) >= -1;
-            case "max.message.bytes" -> number(configs, option) <= MAX_BASELINE_BATCH_BYTES;
-            case "compression.type", "message.timestamp.before.max.ms", "max.decompressed.message.bytes" ->
-                configs.getOrDefault(option.key(), option.defaultText()).equals(option.defaultText());
-            default -> true;
-        };
     }
 
     private static long number(Map<String, String> configs, TopicOption<?> option) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.security.access.ScramUser;
 import java.util.Optional;
 
@@ -14,6 +15,7 @@ import java.util.Optional;
  *     #RECOMMENDED_REPLICATION_FACTOR}
  * @param hasObjectStore whether this node has one, and so allows tiered topics
  * @param firstAdministrator created once, with ACLs that allow everything
+ * @param featureLevels the levels that this node supports
  */
 public record ControllerSettings(
         int defaultPartitions,
@@ -23,7 +25,8 @@ public record ControllerSettings(
         int producerIdBlock,
         boolean growsInternalTopics,
         boolean hasObjectStore,
-        Optional<ScramUser> firstAdministrator) {
+        Optional<ScramUser> firstAdministrator,
+        FeatureRange featureLevels) {
     /** The smallest replication factor that survives the loss of a broker. */
     public static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 
@@ -38,5 +41,6 @@ public record ControllerSettings(
             /* producerIdBlock= */ 1_000,
             /* growsInternalTopics= */ true,
             /* hasObjectStore= */ true,
-            /* firstAdministrator= */ Optional.empty());
+            /* firstAdministrator= */ Optional.empty(),
+            FeatureRange.SUPPORTED);
 }

@@ -3,7 +3,6 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -11,11 +10,8 @@ import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 
-/**
- * Keeps the feature level within the range that every broker supports, and new record kinds out of the log until it is
- * raised.
- */
-public final class FeatureControl {
+/** Keeps the feature level within the range that every broker supports. */
+final class FeatureControl {
     private FeatureControl() {}
 
     /**
@@ -30,9 +26,7 @@ public final class FeatureControl {
         if (image.brokers().isEmpty()) {
             level = Math.max(level, Math.clamp(broker.features().max(), supported.min(), supported.max()));
         }
-        if (level < FeatureLevel.BASELINE) {
-            throw invalid(FeatureLevel.describeTooLow(level));
-        }
+
         if (!broker.features().contains(level)) {
             throw invalid("the cluster is at feature level " + level + ", but broker " + broker.id() + " supports "
                     + broker.features() + "; run the same version of Balsa as on the other brokers");
@@ -62,28 +56,6 @@ public final class FeatureControl {
         return new CommandDecision(
                 level == image.featureLevel() ? List.of() : List.of(new FeatureLevelRaised(level)),
                 new CommandResult.ClusterChanged());
-    }
-
-    /** Rejects records that a broker at the cluster's level may be unable to read. */
-    static void checkEnabled(MetadataImage image, List<MetadataRecord> records) throws FailureException {
-        int level = image.featureLevel();
-        for (MetadataRecord record : records) {
-            if (record instanceof FeatureLevelRaised raised) {
-                level = Math.max(level, raised.level());
-            } else {
-                checkLevel("this request", record.featureLevel(), level);
-            }
-        }
-    }
-
-    public static void checkLevel(String subject, int needed, int current) throws FailureException {
-        if (needed > current) {
-            throw Failure.of(
-                            ErrorReason.UNSUPPORTED_VERSION,
-                            subject + " needs feature level " + needed + ", but the cluster is at " + current
-                                    + "; upgrade every broker and run `balsa cluster features --upgrade`")
-                    .toException();
-        }
     }
 
     private static FailureException invalid(String message) {

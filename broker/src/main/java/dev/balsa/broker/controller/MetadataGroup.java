@@ -184,7 +184,13 @@ public final class MetadataGroup implements Controller {
         @Override
         public Batch<MetadataRecord> decode(ByteBuffer payload) throws IOException {
             try {
-                return new Batch<>(MetadataRecordBatch.decode(payload), 0);
+                List<MetadataRecord> records = MetadataRecordBatch.decode(payload);
+                for (MetadataRecord record : records) {
+                    if (record instanceof MetadataRecord.FeatureLevelRaised raised) {
+                        dependencies.settings().featureLevels().checkReadable(raised.level());
+                    }
+                }
+                return new Batch<>(records, 0);
             } catch (MetadataFormatException e) {
                 throw new IOException(e.getMessage(), e);
             }

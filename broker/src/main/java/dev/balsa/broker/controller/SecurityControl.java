@@ -159,12 +159,7 @@ final class SecurityControl {
         if (before.equals(none)) {
             checkRoom(Limit.QUOTAS, "quotas", security.quotas().size() + 1, MAX_USERS_OR_QUOTAS);
         }
-        var change = new SecurityChanged(after, after.equals(none));
-        if (request.validateOnly()) {
-            FeatureControl.checkEnabled(image, List.of(change));
-            return List.of();
-        }
-        return List.of(change);
+        return request.validateOnly() ? List.of() : List.of(new SecurityChanged(after, after.equals(none)));
     }
 
     private static void checkCount(String kind, int count) throws FailureException {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.ImageStore;
 import dev.balsa.broker.metadata.MetadataDelta;
@@ -69,15 +70,20 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
 
     private final StateStore store;
     private final ReplicaId self;
+    private final FeatureRange featureLevels;
 
     /** Tasks since the last checkpoint. The event loop adds to them without taking the lock. */
     private final Map<RaftGroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
 
-    /** @param self only tasks for this replica id are stored */
-    public StoredImage(StateStore store, SnapshotFiles snapshots, ReplicaId self) {
+    /**
+     * @param self only tasks for this replica id are stored
+     * @param featureLevels an image above these levels is rejected
+     */
+    public StoredImage(StateStore store, SnapshotFiles snapshots, ReplicaId self, FeatureRange featureLevels) {
         super(store, snapshots, GROUP, MetadataImage.EMPTY);
         this.store = store;
         this.self = self;
+        this.featureLevels = featureLevels;
     }
 
     @Override
@@ -252,6 +258,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 .applyAll(records(rows, QUEUES))
                 .applyAll(records(rows, TIERED_TOPICS))
                 .image();
+        featureLevels.checkReadable(cluster.featureLevel());
         return new MetadataImage(
                 version,
                 counter(rows, NEXT_GROUP_ID, MetadataImage.EMPTY.nextGroupId()),

@@ -4,7 +4,6 @@ import static dev.balsa.broker.controller.ConfigControl.invalid;
 
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
@@ -29,7 +28,7 @@ final class TieringOptions {
     private TieringOptions() {}
 
     /**
-     * Checks a new or changed topic. A conflict that a broker default or an earlier version has caused does not block
+     * Checks a new or changed topic. A conflict that a broker default has caused does not block
      * unrelated changes.
      */
     static void check(MetadataImage image, TopicImage topic, boolean hasObjectStore) throws FailureException {
@@ -49,12 +48,9 @@ final class TieringOptions {
             }
             return;
         }
-        if (!wasTiered) {
-            FeatureControl.checkLevel("tiered storage", FeatureLevel.OBJECT_STORAGE, image.featureLevel());
-            if (!hasObjectStore) {
-                throw invalid("remote.storage.enable=true needs an object store; set object.store.url on every node, or"
-                        + " omit the option");
-            }
+        if (!wasTiered && !hasObjectStore) {
+            throw invalid("remote.storage.enable=true needs an object store; set object.store.url on every node, or"
+                    + " omit the option");
         }
         if (RELATED.stream().map(TopicOption::key).anyMatch(key -> !Objects.equals(before.get(key), after.get(key)))) {
             TopicDefaults defaults = TopicDefaults.of(image);

@@ -1,7 +1,6 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.TopicImage;
@@ -23,9 +22,7 @@ final class TombstoneControl {
 
     /** Adds a record for each tiered topic that the decision affects, unless it has one. */
     static CommandDecision track(MetadataImage image, CommandDecision decision) {
-        if (image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
-            return decision;
-        }
+
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         for (MetadataRecord record : decision.records()) {
             UUID id = switch (record) {
@@ -53,7 +50,7 @@ final class TombstoneControl {
         return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
     }
 
-    /** The option may date from a feature level at which it had no effect. */
+    /** A tiered topic has no record if the limit was reached when it was created. */
     private static boolean wasTiered(MetadataImage image, UUID topicId) {
         TopicImage topic = image.topic(topicId);
         return topic != null && topic.isTiered();

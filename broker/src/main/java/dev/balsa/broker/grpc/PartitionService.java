@@ -72,7 +72,6 @@ final class PartitionService implements BindableService {
 
     private CompletableFuture<ReassignPartitionResponse> reassignPartition(
             RequestContext call, ReassignPartitionRequest request) throws FailureException {
-        api.checkUpgraded("keep_replication_factor", request.getKeepReplicationFactor());
         var command = new ControllerCommand.ReassignPartition(
                 request.getTarget().getTopic(),
                 request.getTarget().getPartition(),

@@ -65,7 +65,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 call -> api.initProducer(call)
                         .thenApply(id -> InitProducerResponse.newBuilder()
                                 .setProducerId(id)
-                                .setSupportsConditionalAppend(api.supportsConditions())
+                                .setSupportsConditionalAppend(true)
                                 .build()));
     }
 

@@ -130,7 +130,7 @@ final class RecordDecoder {
         return Failure.of(
                         ErrorReason.INVALID_RECORD,
                         "the batch at offset " + offset + " cannot be decoded: " + e.getMessage()
-                                + "; an older broker stored it unchecked, so fetch from a later offset")
+                                + "; fetch from a later offset")
                 .toException();
     }
 }

@@ -50,7 +50,6 @@ final class TopicService implements BindableService {
 
     private CompletableFuture<CreateTopicResponse> createTopic(RequestContext call, CreateTopicRequest request)
             throws FailureException {
-        api.checkUpgraded("a replica assignment", request.getAssignmentsCount() > 0);
         var command = new ControllerCommand.CreateTopic(
                 request.getName(),
                 request.getPartitions(),
@@ -75,8 +74,6 @@ final class TopicService implements BindableService {
 
     private CompletableFuture<AddPartitionsResponse> addPartitions(RequestContext call, AddPartitionsRequest request)
             throws FailureException {
-        api.checkUpgraded("a replica assignment", request.getAssignmentsCount() > 0);
-        api.checkUpgraded("validate_only", request.getValidateOnly());
         var command = new ControllerCommand.AddPartitions(
                 request.getName(),
                 request.getPartitions(),

@@ -109,20 +109,11 @@ final class WriteTransactionCall implements TransactionWrite.Content {
                         .clearMemberId()
                         .clearMemberEpoch()
                         .clearInstanceId());
-        content.getWritesBuilderList().forEach(write -> omitZero(write.getTargetBuilder()));
-        content.getOffsetsBuilder().getOffsetsBuilderList().forEach(offset -> omitZero(offset.getTargetBuilder()));
         try (var out = new DigestOutputStream(OutputStream.nullOutputStream(), MessageDigest.getInstance("SHA-256"))) {
             content.build().writeTo(out);
             return HexFormat.of().formatHex(out.getMessageDigest().digest(), 0, DIGEST_BYTES);
         } catch (IOException | NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256, and the stream does no I/O", e);
-        }
-    }
-
-    /** A coordinator of an earlier version, which may have served another attempt, does not encode partition 0. */
-    private static void omitZero(TopicPartition.Builder target) {
-        if (target.getPartition() == 0) {
-            target.clearPartition();
         }
     }
 

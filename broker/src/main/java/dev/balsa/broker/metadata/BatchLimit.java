@@ -21,7 +21,6 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
     public enum Cause {
         TOPIC,
         MEMORY,
-        FEATURE_LEVEL,
         FORMAT
     }
 
@@ -31,11 +30,6 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
 
     public static BatchLimit ofMemory(int brokerId, int maxBytes) {
         return HIGHEST.min(new BatchLimit(maxBytes, Cause.MEMORY, brokerId));
-    }
-
-    /** The limit of the versions that a cluster below {@link FeatureLevel#KAFKA_ADMINISTRATION} may contain. */
-    public static BatchLimit ofBaseline(int journalFileBytes) {
-        return new BatchLimit(Math.min(MIN_BROKER_BYTES, journalFileBytes / 2), Cause.FEATURE_LEVEL, -1);
     }
 
     /** Returns the largest batch for a broker with this memory. */
@@ -76,10 +70,7 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
                                 + " allow; restart it with at least -Xmx" + HeapBudget.HEAP_PER_BATCH * sizeMib
                                 + "m -XX:MaxDirectMemorySize="
                                 + BATCHES_PER_DIRECT_MEMORY * (RecordBatch.MAX_BYTES >> 20) + "m in BALSA_JAVA_OPTS";
-                    case FEATURE_LEVEL ->
-                        "the " + maxBytes + " bytes that a cluster below feature level "
-                                + FeatureLevel.KAFKA_ADMINISTRATION
-                                + " allows; upgrade all brokers and run `balsa cluster features --upgrade`";
+
                     case FORMAT ->
                         "the " + RecordBatch.MAX_BYTES + " bytes that Balsa supports; send smaller batches or records";
                 };

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param controllerOnly whether it hosts no partitions
  * @param features the feature levels that its version supports
  * @param kafkaEndpoint host:port of the Kafka listener; empty if it has none
- * @param topicDefaults the defaults of topic options in its configuration file; empty below feature level 9
+ * @param topicDefaults the defaults of topic options in its configuration file
  */
 public record BrokerRegistration(
         int id,
@@ -52,21 +52,5 @@ public record BrokerRegistration(
 
     public ReplicaId replicaId() {
         return new ReplicaId(id, incarnation);
-    }
-
-    /** Returns the part of this registration that a cluster stores at a feature level. */
-    public BrokerRegistration storedAt(int featureLevel) {
-        return featureLevel >= FeatureLevel.KAFKA_ADMINISTRATION
-                ? this
-                : new BrokerRegistration(
-                        id,
-                        incarnation,
-                        endpoint,
-                        peerEndpoint,
-                        rack,
-                        controllerOnly,
-                        features,
-                        kafkaEndpoint,
-                        Map.of());
     }
 }

@@ -59,7 +59,6 @@ public record MetadataDelta(
     public boolean affectsPartitionsOf(MetadataImage previous) {
         return brokersChanged
                 || !replicaChanges.isEmpty()
-                || image.featureLevel() != previous.featureLevel()
                 || !image.brokers().equals(previous.brokers())
                 || !image.membership().equals(previous.membership())
                 || !brokerConfigs(image).equals(brokerConfigs(previous))

@@ -101,6 +101,11 @@ public record MetadataImage(
         return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered);
     }
 
+    /** Whether the image includes the first registration of a broker, which sets the feature level. */
+    public boolean isInitialized() {
+        return featureLevel != FeatureLevel.UNSET;
+    }
+
     /** Whether the operator has stopped all changes of the object store, in order to move it. */
     public boolean isStoreFrozen() {
         return Boolean.parseBoolean(configs(ConfigScope.CLUSTER).get(DynamicOptions.STORE_FROZEN.name()));

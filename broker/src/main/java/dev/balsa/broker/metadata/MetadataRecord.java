@@ -1,6 +1,5 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -15,25 +14,13 @@ import java.util.UUID;
  * broker.
  */
 public sealed interface MetadataRecord {
-    /** The lowest {@link FeatureLevel} at which the controller may write this record. */
-    default int featureLevel() {
-        return FeatureLevel.BASELINE;
-    }
 
     /** Adds or replaces a broker's registration. */
     record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {}
 
     /** Creates a topic; its partitions follow in the same entry. */
     record TopicCreated(String name, UUID topicId, int replicationFactor, SortedMap<String, String> configs)
-            implements MetadataRecord {
-        /** An older broker would take the topic for an internal one, and keep only its last few segments. */
-        @Override
-        public int featureLevel() {
-            return name.startsWith("__") && !TopicName.isInternal(name)
-                    ? FeatureLevel.KAFKA_ADMINISTRATION
-                    : FeatureLevel.BASELINE;
-        }
-    }
+            implements MetadataRecord {}
 
     /** Replaces the topic's configuration; omitted options revert to their defaults. */
     record TopicConfigured(UUID topicId, SortedMap<String, String> configs) implements MetadataRecord {}
@@ -43,44 +30,19 @@ public sealed interface MetadataRecord {
         public ConfigsChanged {
             configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
         }
-
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.KAFKA_ADMINISTRATION;
-        }
     }
 
     /** Adds the topic's next partition. */
-    record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return partition.restoreSource().isPresent() ? FeatureLevel.OBJECT_STORAGE : FeatureLevel.BASELINE;
-        }
-    }
+    record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {}
 
     /** Clears the restore sources of a topic. Replicas that have not been restored copy the log from their leader. */
-    record RestoreFinished(UUID topicId) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OBJECT_STORAGE;
-        }
-    }
+    record RestoreFinished(UUID topicId) implements MetadataRecord {}
 
     /** Adds a queue to an existing topic. */
-    record QueueCreated(QueueImage queue) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.QUEUES;
-        }
-    }
+    record QueueCreated(QueueImage queue) implements MetadataRecord {}
 
     /** Deletes a queue. Partition leaders then drop its state. */
-    record QueueDeleted(long queueId) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.QUEUES;
-        }
-    }
+    record QueueDeleted(long queueId) implements MetadataRecord {}
 
     /** Deletes a topic with its partitions and queues. */
     record TopicDeleted(UUID topicId) implements MetadataRecord {}
@@ -125,28 +87,13 @@ public sealed interface MetadataRecord {
     record MembershipChanged(ClusterMembership membership) implements MetadataRecord {}
 
     /** Replaces the state of backups and restores. */
-    record BackupsChanged(BackupState state) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OBJECT_STORAGE;
-        }
-    }
+    record BackupsChanged(BackupState state) implements MetadataRecord {}
 
     /** Adds an id to {@link MetadataImage#tieredTopics}, or removes it. */
-    record TieredTopicChanged(UUID topicId, boolean isRemoved) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OBJECT_STORAGE;
-        }
-    }
+    record TieredTopicChanged(UUID topicId, boolean isRemoved) implements MetadataRecord {}
 
     /** Replaces the claim to the cluster's objects. */
-    record StoreClaimed(StoreClaim claim) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OBJECT_STORAGE;
-        }
-    }
+    record StoreClaimed(StoreClaim claim) implements MetadataRecord {}
 
     /** Removes a broker that has no replicas. */
     record BrokerUnregistered(int brokerId) implements MetadataRecord {}
@@ -155,12 +102,5 @@ public sealed interface MetadataRecord {
     record ReplicationFactorChanged(UUID topicId, int replicationFactor) implements MetadataRecord {}
 
     /** Adds, replaces or removes the user, ACL or quota with the key of this entry. */
-    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return entry instanceof Quota quota && !quota.isPrincipalRates()
-                    ? FeatureLevel.KAFKA_ADMINISTRATION
-                    : FeatureLevel.BASELINE;
-        }
-    }
+    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {}
 }

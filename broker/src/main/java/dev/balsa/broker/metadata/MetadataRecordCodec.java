@@ -12,7 +12,6 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.proto.internal.v1.MembershipChanged;
-import dev.balsa.proto.internal.v1.PartitionCut;
 import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.QueueCreated;
 import dev.balsa.proto.internal.v1.StoredLogCut;
@@ -31,8 +30,6 @@ import java.util.UUID;
 
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
-    /** The highest supported format version. */
-    static final int VERSION = 10;
 
     private MetadataRecordCodec() {}
 
@@ -48,15 +45,11 @@ public final class MetadataRecordCodec {
         } catch (InvalidProtocolBufferException e) {
             throw new MetadataFormatException("cannot parse a metadata record: " + e.getMessage());
         }
-        if (message.getVersion() < 0 || message.getVersion() > VERSION) {
-            throw new MetadataFormatException("the metadata log contains a record of version " + message.getVersion()
-                    + ", but this broker supports up to " + VERSION + "; run a newer version");
-        }
-        if (message.hasPartitionCut()) {
-            PartitionCut cut = message.getPartitionCut();
-            return new MetadataRecord.PartitionCut(group(cut.getGroupId()), cut(cut.getCut()));
-        }
         return switch (message.getTypeCase()) {
+            case PARTITION_CUT ->
+                new MetadataRecord.PartitionCut(
+                        group(message.getPartitionCut().getGroupId()),
+                        cut(message.getPartitionCut().getCut()));
             case BROKER_REGISTERED -> broker(message.getBrokerRegistered());
             case TOPIC_CREATED -> topic(message.getTopicCreated());
             case TOPIC_CONFIGURED -> configured(message.getTopicConfigured());
@@ -80,7 +73,7 @@ public final class MetadataRecordCodec {
                         group(message.getReplicasChanged().getGroupId()),
                         replicas(message.getReplicasChanged().getReplicasList()));
             case FEATURE_LEVEL_RAISED ->
-                featureLevel(message.getFeatureLevelRaised().getLevel());
+                new FeatureLevelRaised(message.getFeatureLevelRaised().getLevel());
             case DIRECTORIES_FENCED ->
                 new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
             case MEMBERSHIP_CHANGED -> new MetadataRecord.MembershipChanged(membership(message.getMembershipChanged()));
@@ -118,28 +111,21 @@ public final class MetadataRecordCodec {
     private static dev.balsa.proto.internal.v1.MetadataFact toMessage(MetadataRecord record) {
         var message = dev.balsa.proto.internal.v1.MetadataFact.newBuilder();
         switch (record) {
-            case BrokerRegistered registered ->
-                message.setVersion(version(registered.registration()))
-                        .setBrokerRegistered(toMessage(registered.registration()));
+            case BrokerRegistered registered -> message.setBrokerRegistered(toMessage(registered.registration()));
             case TopicCreated topic -> message.setTopicCreated(toMessage(topic));
             case TopicConfigured topic ->
-                message.setVersion(2)
-                        .getTopicConfiguredBuilder()
+                message.getTopicConfiguredBuilder()
                         .setTopicIdHigh(topic.topicId().getMostSignificantBits())
                         .setTopicIdLow(topic.topicId().getLeastSignificantBits())
                         .addAllConfigs(toMessages(topic.configs()));
             case MetadataRecord.ConfigsChanged(ConfigScope scope, SortedMap<String, String> configs) ->
-                message.setVersion(8)
-                        .getConfigsChangedBuilder()
+                message.getConfigsChangedBuilder()
                         .setType(scope.type().name())
                         .setName(scope.name())
                         .addAllConfigs(toMessages(configs));
-            case PartitionCreated partition ->
-                message.setVersion(partition.featureLevel() == FeatureLevel.BASELINE ? 0 : 9)
-                        .setPartitionCreated(toMessage(partition));
+            case PartitionCreated partition -> message.setPartitionCreated(toMessage(partition));
             case MetadataRecord.RestoreFinished(UUID topicId) ->
-                message.setVersion(9)
-                        .getRestoreFinishedBuilder()
+                message.getRestoreFinishedBuilder()
                         .setTopicIdHigh(topicId.getMostSignificantBits())
                         .setTopicIdLow(topicId.getLeastSignificantBits());
             case TopicDeleted topic ->
@@ -156,48 +142,41 @@ public final class MetadataRecordCodec {
                         .setGroupId(started.group().value())
                         .addAllBrokers(started.brokers());
             case FeatureLevelRaised raised ->
-                message.setVersion(3).getFeatureLevelRaisedBuilder().setLevel(raised.level());
+                message.getFeatureLevelRaisedBuilder().setLevel(raised.level());
             case DirectoriesFenced fenced ->
-                message.setVersion(3)
-                        .getDirectoriesFencedBuilder()
+                message.getDirectoriesFencedBuilder()
                         .addAllDirectories(fenced.directories().stream()
                                 .map(MetadataRecordCodec::toMessage)
                                 .toList());
             case MetadataRecord.PartitionCut cut -> {
-                message.setVersion(3).getFeatureLevelRaisedBuilder().setLevel(cut.featureLevel());
                 message.getPartitionCutBuilder().setGroupId(cut.group().value()).setCut(toMessage(cut.cut()));
             }
             case MetadataRecord.MembershipChanged changed ->
-                message.setVersion(4).setMembershipChanged(toMessage(changed.membership()));
+                message.setMembershipChanged(toMessage(changed.membership()));
             case MetadataRecord.BackupsChanged changed ->
-                message.setVersion(8).setBackupsChanged(changed.state().toMessage());
+                message.setBackupsChanged(changed.state().toMessage());
             case MetadataRecord.TieredTopicChanged changed ->
-                message.setVersion(8)
-                        .getTieredTopicChangedBuilder()
+                message.getTieredTopicChangedBuilder()
                         .setTopicIdHigh(changed.topicId().getMostSignificantBits())
                         .setTopicIdLow(changed.topicId().getLeastSignificantBits())
                         .setRemoved(changed.isRemoved());
             case MetadataRecord.StoreClaimed(StoreClaim claim) ->
-                message.setVersion(8)
-                        .getStoreClaimedBuilder()
+                message.getStoreClaimedBuilder()
                         .setSequence(claim.sequence())
                         .setToken(claim.token())
                         .setFencedDirectories(claim.fencedDirectories());
             case MetadataRecord.BrokerUnregistered gone ->
-                message.setVersion(4).getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
+                message.getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed ->
-                message.setVersion(4)
-                        .getReplicationFactorChangedBuilder()
+                message.getReplicationFactorChangedBuilder()
                         .setTopicIdHigh(changed.topicId().getMostSignificantBits())
                         .setTopicIdLow(changed.topicId().getLeastSignificantBits())
                         .setReplicationFactor(changed.replicationFactor());
             case MetadataRecord.SecurityChanged changed ->
-                message.setVersion(changed.featureLevel() == FeatureLevel.BASELINE ? 5 : 8)
-                        .setSecurityChanged(SecurityRecordCodec.encode(changed));
-            case MetadataRecord.QueueCreated(QueueImage queue) ->
-                message.setVersion(10).setQueueCreated(toMessage(queue));
+                message.setSecurityChanged(SecurityRecordCodec.encode(changed));
+            case MetadataRecord.QueueCreated(QueueImage queue) -> message.setQueueCreated(toMessage(queue));
             case MetadataRecord.QueueDeleted(long queueId) ->
-                message.setVersion(10).getQueueDeletedBuilder().setQueueId(queueId);
+                message.getQueueDeletedBuilder().setQueueId(queueId);
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());
@@ -327,13 +306,6 @@ public final class MetadataRecordCodec {
                 new UUID(message.getTopicIdHigh(), message.getTopicIdLow()), configs(message.getConfigsList()));
     }
 
-    private static int version(BrokerRegistration broker) {
-        if (!broker.topicDefaults().isEmpty()) {
-            return 8;
-        }
-        return broker.kafkaEndpoint().isEmpty() ? 0 : 7;
-    }
-
     private static MetadataRecord configsChanged(dev.balsa.proto.internal.v1.ConfigsChanged message)
             throws MetadataFormatException {
         try {
@@ -390,14 +362,6 @@ public final class MetadataRecordCodec {
 
     private static MetadataRecord producerIds(dev.balsa.proto.internal.v1.ProducerIdsAllocated message) {
         return new ProducerIdsAllocated(message.getFirstProducerId(), message.getCount(), message.getBrokerId());
-    }
-
-    private static MetadataRecord featureLevel(int level) throws MetadataFormatException {
-        if (level > FeatureLevel.LATEST) {
-            throw new MetadataFormatException("the cluster is at feature level " + level
-                    + ", but this version of Balsa supports " + FeatureRange.SUPPORTED + "; run a newer version");
-        }
-        return new FeatureLevelRaised(level);
     }
 
     private static MembershipChanged toMessage(ClusterMembership membership) {

@@ -37,12 +37,7 @@ final class SecurityRecordCodec {
                         .setPatternType(acl.pattern().name())
                         .setOperation(acl.operation().name())
                         .setPermission(acl.permission().name());
-            case Quota quota when !quota.isPrincipalRates() -> message.setEntityQuota(encode(quota));
-            case Quota quota ->
-                message.getQuotaBuilder()
-                        .setPrincipal(quota.entity().principal().orElseThrow())
-                        .setProduceBytesPerSecond(quota.bytesPerSecond(Quota.Direction.PRODUCE))
-                        .setFetchBytesPerSecond(quota.bytesPerSecond(Quota.Direction.FETCH));
+            case Quota quota -> message.setQuota(encode(quota));
             case SecurityEntry.Bootstrapped(String userName) -> message.setBootstrapped(userName);
         }
         return message.build();
@@ -76,12 +71,7 @@ final class SecurityRecordCodec {
                                     .map(SecurityRecordCodec::credential)
                                     .toList());
                 case ACL -> acl(message.getAcl());
-                case QUOTA ->
-                    new Quota(
-                            message.getQuota().getPrincipal(),
-                            message.getQuota().getProduceBytesPerSecond(),
-                            message.getQuota().getFetchBytesPerSecond());
-                case ENTITY_QUOTA -> quota(message.getEntityQuota());
+                case QUOTA -> quota(message.getQuota());
                 case BOOTSTRAPPED -> new SecurityEntry.Bootstrapped(message.getBootstrapped());
                 case ENTRY_NOT_SET ->
                     throw new MetadataFormatException(

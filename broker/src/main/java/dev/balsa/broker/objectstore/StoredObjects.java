@@ -36,7 +36,7 @@ import java.util.zip.CRC32C;
  * from either.
  */
 public final class StoredObjects {
-    public static final int MANIFEST_VERSION = 1;
+    public static final int MANIFEST_VERSION = 2;
 
     /** The largest object that is written from memory or read into it. */
     public static final int MAX_BYTES = 256 << 20;
@@ -250,11 +250,12 @@ public final class StoredObjects {
             }
             return parse(copy, message, BackupManifest.parser());
         });
-        if (manifest.getFormatVersion() > MANIFEST_VERSION) {
+        if (manifest.getFormatVersion() != MANIFEST_VERSION) {
             throw new ObjectStoreException(
                     Kind.CORRUPT,
                     "the manifest " + key + " has format version " + manifest.getFormatVersion()
-                            + "; use the version of Balsa that wrote it, or a later one");
+                            + ", but this version of Balsa reads only " + MANIFEST_VERSION
+                            + "; restore the backup with the version that wrote it");
         }
         return manifest;
     }

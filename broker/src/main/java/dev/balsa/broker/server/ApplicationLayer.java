@@ -187,8 +187,7 @@ record ApplicationLayer(
                         clock,
                         access,
                         quotas,
-                        interception,
-                        () -> metadata.image().featureLevel()),
+                        interception),
                 fetch,
                 new ShareFetchApi(
                         new ShareFetchApi.Dependencies(

@@ -10,7 +10,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.partition.Replicas;
@@ -207,7 +206,7 @@ public final class Broker implements AutoCloseable {
                 peerEndpoint().toString(),
                 context.settings().rack(),
                 context.settings().isControllerOnly(),
-                FeatureRange.SUPPORTED,
+                context.dependencies().platform().featureLevels(),
                 listeners.kafka.endpoint().map(Endpoint::toString).orElse(""),
                 context.settings().config().topicDefaults());
     }
@@ -228,10 +227,7 @@ public final class Broker implements AutoCloseable {
                         LogStartPoller.INTERVAL.toMillis(),
                         LogStartPoller.INTERVAL.toMillis(),
                         control.logStarts::poll),
-                schedule(
-                        InSyncAnnouncer.INTERVAL_MS,
-                        InSyncAnnouncer.INTERVAL_MS,
-                        () -> replication.announceInSyncReplicas(metadata.image())),
+                schedule(InSyncAnnouncer.INTERVAL_MS, InSyncAnnouncer.INTERVAL_MS, replication::announceInSyncReplicas),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,

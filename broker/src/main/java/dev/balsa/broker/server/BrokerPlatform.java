@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.limit.HeapUse;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
@@ -87,5 +88,10 @@ public interface BrokerPlatform {
     /** Ends the broker at once, with the exit code of SIGKILL if it has a process of its own. */
     default void halt() {
         Runtime.getRuntime().halt(128 + 9);
+    }
+
+    /** The feature levels of the installed version. The simulator replaces them to rehearse a rolling upgrade. */
+    default FeatureRange featureLevels() {
+        return FeatureRange.SUPPORTED;
     }
 }

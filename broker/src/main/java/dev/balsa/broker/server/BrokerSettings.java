@@ -17,6 +17,7 @@ import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
@@ -376,7 +377,8 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.PROCESS_ROLES).equals(List.of(ProcessRole.CONTROLLER));
     }
 
-    ControllerSettings controller(Supplier<UUID> salts, boolean hasObjectStore) throws IOException {
+    ControllerSettings controller(Supplier<UUID> salts, boolean hasObjectStore, FeatureRange featureLevels)
+            throws IOException {
         return new ControllerSettings(
                 config.get(BrokerKeys.NUM_PARTITIONS),
                 config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
@@ -385,7 +387,8 @@ public final class BrokerSettings {
                 PRODUCER_ID_BLOCK,
                 groupTopicReplicationFactor() == 0,
                 hasObjectStore,
-                FirstAdministrator.read(config, salts));
+                FirstAdministrator.read(config, salts),
+                featureLevels);
     }
 
     HeapBudget heap(long heapBytes, Map<HeapUse, Long> platformMaximums) {

@@ -7,7 +7,6 @@ import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.limit.HeapBudget;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.StateStore;
@@ -90,13 +89,10 @@ record BrokerStorage(
         StateStore state = opened.add("state store", await(opening));
         logs.directories().forEach(BrokerStorage::logRecovery);
         SnapshotFiles snapshots = new SnapshotFiles(dependencies.files(), path);
-        StoredImage images = new StoredImage(state, snapshots, self);
+        StoredImage images =
+                new StoredImage(state, snapshots, self, dependencies.platform().featureLevels());
         MetadataImage loaded = images.load();
-        // An image without brokers precedes the cluster's first registration, which sets the level.
-        if (!loaded.brokers().isEmpty() && loaded.featureLevel() < FeatureLevel.BASELINE) {
-            throw new ConfigException(
-                    "data directory " + path + ": " + FeatureLevel.describeTooLow(loaded.featureLevel()));
-        }
+
         GroupLog metadataLog = metadataLog(logs, loaded, self, controllers);
         return new BrokerStorage(identity, controllers, logs, state, snapshots, images, loaded, metadataLog, heap);
     }

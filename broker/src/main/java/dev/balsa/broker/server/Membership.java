@@ -77,8 +77,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     stores.getFirst().directory(),
                     self,
                     start,
-                    () -> stores.stream().map(LogDirectory::journalPosition).toList(),
-                    () -> image().featureLevel());
+                    () -> stores.stream().map(LogDirectory::journalPosition).toList());
             opened.onClose("directory lineages", lineages::flush);
             addresses =
                     new ClusterAddresses(storage.controllers(), this::image, settings.controllerAddresses(), prober);

@@ -5,7 +5,6 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.StoreRegistrar;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.AbsentStore;
@@ -81,9 +80,7 @@ final class ObjectStores {
     }
 
     void tick(Controller controller, MetadataImage image) {
-        if (registrar != null
-                && objects instanceof SharedObjectStorage shared
-                && image.featureLevel() >= FeatureLevel.OBJECT_STORAGE) {
+        if (registrar != null && objects instanceof SharedObjectStorage shared && image.isInitialized()) {
             registrar.tick(controller, image);
             shared.tick();
         }

@@ -1,10 +1,8 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.Prober;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BatchLimit;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -56,10 +54,8 @@ final class Replication {
         inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
     }
 
-    void announceInSyncReplicas(MetadataImage image) {
-        if (image.featureLevel() >= FeatureLevel.KAFKA_ADMINISTRATION) {
-            inSync.poll();
-        }
+    void announceInSyncReplicas() {
+        inSync.poll();
     }
 
     void onMetadataChange(MetadataDelta delta) {
@@ -82,10 +78,8 @@ final class Replication {
     }
 
     /** Returns the largest batch that all current and future replicas take, as far as their brokers have told. */
-    BatchLimit batchLimit(MetadataImage image, PartitionImage partition) {
-        if (image.featureLevel() < FeatureLevel.KAFKA_ADMINISTRATION) {
-            return BatchLimit.ofBaseline(context.settings().config().get(BrokerKeys.JOURNAL_FILE_BYTES));
-        }
+    BatchLimit batchLimit(PartitionImage partition) {
+
         BatchLimit limit = BatchLimit.HIGHEST;
         for (ReplicaId replica : partition.replicas()) {
             limit = limit.min(batchLimit(replica.brokerId()));

@@ -126,7 +126,9 @@ final class StateMachines {
         settings = context.settings();
         storage = context.storage();
         ControllerSettings controllerSettings = settings.controller(
-                context.dependencies().ids(), !context.objects().url().isEmpty());
+                context.dependencies().ids(),
+                !context.objects().url().isEmpty(),
+                context.dependencies().platform().featureLevels());
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock(), context.threads()::scheduleUnlessStopped);
         topicDefaults = settings.topicDefaults(context.brokerId());

@@ -20,7 +20,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.limit.HeapAccount;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
@@ -62,8 +61,7 @@ class FrontEndTest implements LeaderLookup {
             world.clock,
             OpenAccess.control(),
             OpenAccess.quotas(),
-            Interception.NONE,
-            () -> FeatureLevel.LATEST);
+            Interception.NONE);
     private final FetchApi fetch = new FetchApi(
             router,
             world.clock,

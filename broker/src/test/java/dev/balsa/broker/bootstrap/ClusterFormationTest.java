@@ -3,6 +3,7 @@ package dev.balsa.broker.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.peer.transport.ProtocolVersions;
 import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -174,6 +175,8 @@ class ClusterFormationTest {
                     send(() -> {
                         Controller receiver = nodes.get(request.getReceiverId());
                         ProbeResponse response = ProbeResponse.newBuilder()
+                                .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
+                                .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                                 .setState(receiver.state)
                                 .build();
                         receiver.run(() -> receiver.formation.onRequest(request));

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -74,7 +73,7 @@ class LargeClusterTest {
     }
 
     @Test
-    void lineagesOfThreeHundredNodesFitTheFileOnceTheFeatureLevelAllowsIt() throws IOException {
+    void lineagesOfThreeHundredNodesFitTheFile() throws IOException {
         Random random = new Random(1);
         Map<String, Long> partners = new HashMap<>();
         IntStream.range(0, 300)
@@ -86,13 +85,6 @@ class LargeClusterTest {
                     .putAllPartners(partners)
                     .build());
         }
-        cluster.featureLevel = FeatureLevel.BASELINE;
-        assertTrue(nodes[0].restart().store.peers().size() < 75);
-
-        cluster.featureLevel = FeatureLevel.COMPRESSED_LINEAGES;
-        TestNode upgraded = nodes[0].restart();
-        // The metadata of a starting node may be behind.
-        cluster.featureLevel = FeatureLevel.UNSET;
-        assertEquals(300 + NODES - 1, upgraded.restart().restart().store.peers().size());
+        assertEquals(300 + NODES - 1, nodes[0].restart().restart().store.peers().size());
     }
 }

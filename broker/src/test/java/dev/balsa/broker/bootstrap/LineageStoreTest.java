@@ -3,7 +3,6 @@ package dev.balsa.broker.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.io.FileHandle;
@@ -44,8 +43,7 @@ class LineageStoreTest {
                         .setTimeMs(starts)
                         .addPositions(position)
                         .build(),
-                () -> List.of(position),
-                () -> FeatureLevel.LATEST);
+                () -> List.of(position));
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.balsa.broker.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.peer.transport.ProtocolVersions;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.proto.internal.v1.ProbeRequest;
@@ -98,6 +99,8 @@ class ProberTest {
             public void probe(ProbeRequest request, StreamObserver<ProbeResponse> responses) {
                 probes.incrementAndGet();
                 responses.onNext(ProbeResponse.newBuilder()
+                        .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
+                        .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                         .setState(NodeState.newBuilder()
                                 .setNodeId(2)
                                 .setIncarnation(new UUID(0, 2).toString())

@@ -1,6 +1,5 @@
 package dev.balsa.broker.bootstrap;
 
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.crash.CrashFs;
@@ -25,7 +24,6 @@ final class TestNode implements RollbackDetector.Host {
     static final class Cluster {
         private final List<List<Integer>> groups;
         private long starts;
-        int featureLevel = FeatureLevel.LATEST;
 
         /** @param groups the voters of each Raft group, beginning with the controllers */
         Cluster(List<List<Integer>> groups) {
@@ -58,7 +56,7 @@ final class TestNode implements RollbackDetector.Host {
                 .flatMap(List::stream)
                 .forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
         disk.createDirectories(DATA);
-        LineageFile file = new LineageFile(disk, DATA, () -> FeatureLevel.LATEST);
+        LineageFile file = new LineageFile(disk, DATA);
         file.read();
         file.write(stored);
         NodeState self = NodeState.newBuilder()
@@ -75,14 +73,14 @@ final class TestNode implements RollbackDetector.Host {
                 .setTimeMs(starts)
                 .addPositions(0)
                 .build();
-        store = LineageStore.open(disk, DATA, self, start, () -> List.of(0L), () -> cluster.featureLevel);
+        store = LineageStore.open(disk, DATA, self, start, () -> List.of(0L));
         detector = new RollbackDetector(self, store, prober, this, 0);
         detector.started();
     }
 
     TestNode copyTo(String otherHost) throws IOException {
         store.flush();
-        return new TestNode(cluster, id, otherHost, new LineageFile(disk, DATA, () -> FeatureLevel.LATEST).read());
+        return new TestNode(cluster, id, otherHost, new LineageFile(disk, DATA).read());
     }
 
     TestNode restart() throws IOException {

@@ -22,7 +22,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -555,9 +554,6 @@ class CommandEvaluatorTest {
 
     @Test
     void commandIsRejectedIfAnEarlierOneHasDeletedItsUser() throws FailureException {
-        image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE))
-                .image();
         List<ScramCredential> password = ScramCredential.ofPassword("password", this::nextId);
         var set = new ControllerCommand.ChangeSecurity(new SecurityRequest.AlterUser("ops", password, Set.of()));
         ControllerCommand own = AccessControl.onBehalfOf(password.getFirst().principal("ops"), set);
@@ -598,9 +594,6 @@ class CommandEvaluatorTest {
 
     @Test
     void restoreFitsTheClusterAndRollsBackOnlyItsOwnTopic() throws FailureException {
-        image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
-                .image();
         execute(topic("other", 1, 1));
         StoredBackupJob.Builder job = StoredBackupJob.newBuilder();
         job.getJobBuilder().setState(BackupJobState.BACKUP_JOB_STATE_RUNNING);
@@ -635,7 +628,6 @@ class CommandEvaluatorTest {
             settings.add(MetadataRecordCodec.decode(setting.asReadOnlyByteBuffer()));
         }
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
                 .apply(new MetadataRecord.ConfigsChanged(ConfigScope.CLUSTER, new TreeMap<>(Map.of("a", "own"))))
                 .image();
 
@@ -651,7 +643,6 @@ class CommandEvaluatorTest {
                 ConfigScope.CLUSTER,
                 new TreeMap<>(Map.of("backup.keep", "1", "backup.interval.ms", "1", "object.store.takeover", "9")));
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
                 .apply(new MetadataRecord.BackupsChanged(
                         image.backups().withBackup(BackupManifest.getDefaultInstance())))
                 .image();

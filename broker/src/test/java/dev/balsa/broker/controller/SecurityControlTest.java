@@ -8,7 +8,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -106,16 +105,10 @@ class SecurityControlTest {
     }
 
     @Test
-    void baselineLevelHasOnlyTheRatesOfPrincipals() throws FailureException {
-        apply(List.of(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE)));
+    void validationOfAQuotaWritesNothing() throws FailureException {
         Quota rates = new Quota("User:*", 2_000, 0);
         assertEquals("quota/User:*", rates.key());
         assertEquals(0, decide(new SecurityRequest.AlterQuota(rates, Set.of(), true)));
-        for (Quota newer : List.of(
-                new Quota(new QuotaEntity(null, "c", null), rates.values()),
-                new Quota(rates.entity(), Map.of("request_percentage", 1.0)))) {
-            assertRejected(ErrorReason.UNSUPPORTED_VERSION, new SecurityRequest.AlterQuota(newer, Set.of(), true));
-        }
     }
 
     private static SecurityRequest set(Quota quota) {

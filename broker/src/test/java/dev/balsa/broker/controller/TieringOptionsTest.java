@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -45,7 +44,6 @@ class TieringOptionsTest {
     void createTieredTopic() {
         UUID id = new UUID(1, 1);
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
                 .apply(new MetadataRecord.TopicCreated("t", id, 1, new TreeMap<>(TIERED)))
                 .apply(new MetadataRecord.PartitionCreated(
                         id, new PartitionImage(0, new RaftGroupId(1), List.of(new ReplicaId(1, id)))))
@@ -81,10 +79,9 @@ class TieringOptionsTest {
     }
 
     @Test
-    void onlyTurningItOnNeedsAStoreAndTheFeatureLevel() throws FailureException {
+    void onlyTurningItOnNeedsAStore() throws FailureException {
         TopicImage topic = Objects.requireNonNull(image.topic("t"));
         TieringOptions.check(image, topic, /* hasObjectStore= */ false);
-        assertThrows(FailureException.class, () -> TieringOptions.check(MetadataImage.EMPTY, topic, true));
 
         run(new ControllerCommand.DeleteTopic("t"));
         TieringOptions.check(image, topic, true);

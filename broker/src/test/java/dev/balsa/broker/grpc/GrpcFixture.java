@@ -17,7 +17,6 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.limit.HeapAccount;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -69,8 +68,6 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     final ManagedChannel channel;
     private long nextProducerId = 1_000;
 
-    volatile int featureLevel = FeatureLevel.LATEST;
-
     GrpcFixture() throws IOException {
         this(new ReplicaFixture(), ClientMemory.withDefaults());
     }
@@ -97,8 +94,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                 world.clock,
                 OpenAccess.control(),
                 OpenAccess.quotas(),
-                Interception.NONE,
-                () -> featureLevel);
+                Interception.NONE);
         FetchApi fetchApi = new FetchApi(
                 router,
                 world.clock,

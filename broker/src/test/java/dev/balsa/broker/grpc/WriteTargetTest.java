@@ -5,16 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.TestContext;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AckLevel;
-import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;
@@ -148,30 +143,6 @@ class WriteTargetTest {
                 result(write.setTopicId(new UUID(1, 1).toString())).getError().getReason());
         assertTrue(
                 result(write.setTopicId(rpc.world.replica.topicId().toString())).hasAppended());
-    }
-
-    @Test
-    void conditionNeedsItsFeatureLevel() {
-        rpc.featureLevel = FeatureLevel.BASELINE;
-        PartitionWrite.Builder write = keyed("orders", "").setExpectedEndOffset(0);
-        produce(write, AckLevel.ACK_LEVEL_QUORUM).error(Status.Code.UNIMPLEMENTED, "UNSUPPORTED_VERSION");
-        stream(write).error(Status.Code.UNIMPLEMENTED, "UNSUPPORTED_VERSION");
-        assertFalse(ProduceServiceGrpc.newBlockingStub(rpc.channel)
-                .initProducer(InitProducerRequest.getDefaultInstance())
-                .getSupportsConditionalAppend());
-    }
-
-    @Test
-    void keyedTransactionIsRetriableUntilTheFeatureLevelIsKnown() {
-        assertEquals(ErrorReason.NO_LEADER, keyedTransactionError(FeatureLevel.UNSET));
-        assertEquals(ErrorReason.UNSUPPORTED_VERSION, keyedTransactionError(FeatureLevel.BASELINE));
-    }
-
-    private ErrorReason keyedTransactionError(int featureLevel) {
-        rpc.featureLevel = featureLevel;
-        List<PartitionWrite> writes = List.of(keyed("orders", "a").build());
-        var split = rpc.produceApi.partitioner().splitTransaction(new TestContext(), writes, 0, 1);
-        return Futures.failure(split.exceptionNow()).reason();
     }
 
     private PartitionWriteResult result(PartitionWrite.Builder write) {

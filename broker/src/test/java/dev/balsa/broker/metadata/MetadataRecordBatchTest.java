@@ -2,9 +2,7 @@ package dev.balsa.broker.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.proto.internal.v1.TopicDeleted;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -44,19 +42,6 @@ class MetadataRecordBatchTest {
                 assertEquals(MetadataFormatException.class, expected.getClass());
             }
         }
-    }
-
-    /** Ignoring the new fields would make this broker's image diverge. */
-    @Test
-    void rejectsNewerRecordVersion() {
-        byte[] newer = dev.balsa.proto.internal.v1.MetadataFact.newBuilder()
-                .setVersion(MetadataRecordCodec.VERSION + 1)
-                .setTopicDeleted(TopicDeleted.newBuilder().setTopicIdLow(1))
-                .build()
-                .toByteArray();
-        MetadataFormatException error =
-                assertThrows(MetadataFormatException.class, () -> MetadataRecordCodec.decode(ByteBuffer.wrap(newer)));
-        assertTrue(error.getMessage().contains("run a newer version"), error.getMessage());
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.balsa.broker.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.proto.internal.v1.MetadataFact;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
@@ -26,14 +25,6 @@ class PartitionCutTest {
         assertEquals(List.of(RECORD.cut()), moved.cuts());
         var stored = new MetadataRecord.PartitionCreated(new UUID(2, 2), moved);
         assertEquals(stored, decode(MetadataRecordCodec.encode(stored)));
-    }
-
-    @Test
-    void olderVersionReadsAFeatureLevelWithoutEffect() throws Exception {
-        MetadataFact known = MetadataFact.parseFrom(MetadataRecordCodec.encode(RECORD)).toBuilder()
-                .clearPartitionCut()
-                .build();
-        assertEquals(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE), decode(known.toByteArray()));
     }
 
     private static MetadataRecord decode(byte[] bytes) throws MetadataFormatException {

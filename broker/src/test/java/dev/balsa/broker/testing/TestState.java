@@ -2,6 +2,7 @@ package dev.balsa.broker.testing;
 
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
@@ -29,7 +30,7 @@ public final class TestState {
 
     /** A loaded image store without a snapshot file. */
     public static StoredImage image(StateStore store, ReplicaId self) {
-        StoredImage image = new StoredImage(store, snapshots(), self);
+        StoredImage image = new StoredImage(store, snapshots(), self, FeatureRange.SUPPORTED);
         try {
             image.load();
         } catch (IOException e) {

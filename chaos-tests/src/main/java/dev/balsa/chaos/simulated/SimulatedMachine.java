@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -90,6 +91,7 @@ final class SimulatedMachine {
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
+    private FeatureRange featureLevels = FeatureRange.SUPPORTED;
 
     private long clockErrorMs;
     private Consumer<MetadataImage> imageWatcher = _ -> {};
@@ -245,6 +247,11 @@ final class SimulatedMachine {
     /** Opens the Kafka listener in the following starts. A twin of this machine has none. */
     void enableKafkaListener() {
         hasKafkaListener = true;
+    }
+
+    /** Installs a version that supports these feature levels, for the following starts. */
+    void install(FeatureRange levels) {
+        featureLevels = levels;
     }
 
     /** Adds broker options for the following starts. */
@@ -421,7 +428,16 @@ final class SimulatedMachine {
     private void open(SimulatedProcess self, SimulatedThreads workers) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
         SimulatedPlatform runsOn = new SimulatedPlatform(
-                world, network, self, workers, this::openState, seeds, objectStore, electionListener, halts::onHalted);
+                world,
+                network,
+                self,
+                workers,
+                this::openState,
+                seeds,
+                objectStore,
+                electionListener,
+                halts::onHalted,
+                featureLevels);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(

@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
@@ -50,6 +51,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         StateStore open(Path directory) throws IOException;
     }
 
+    private final FeatureRange featureLevels;
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
     private final SimulatedProcess process;
@@ -71,7 +73,9 @@ final class SimulatedPlatform implements BrokerPlatform {
             Randomness random,
             @Nullable FaultyStore store,
             SimulatedMachine.ElectionListener elections,
-            Consumer<Halt> halts) {
+            Consumer<Halt> halts,
+            FeatureRange featureLevels) {
+        this.featureLevels = featureLevels;
         this.halts = halts;
         this.store = store;
         this.elections = elections;
@@ -81,6 +85,11 @@ final class SimulatedPlatform implements BrokerPlatform {
         this.threads = threads;
         this.state = state;
         this.random = random;
+    }
+
+    @Override
+    public FeatureRange featureLevels() {
+        return featureLevels;
     }
 
     @Nullable

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
 import dev.balsa.proto.v1.Backup;
@@ -15,6 +16,8 @@ import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -87,6 +90,34 @@ class BackupClusterTest {
         cluster.await(
                 "a scheduled backup is taken",
                 () -> backups.list().getBackups(0).getScheduled());
+    }
+
+    @Test
+    void backupOfAnotherFormatVersionIsRejectedAndLeftUnchanged() throws IOException {
+        startCluster(1);
+        Backup backup = backups.backUp();
+        for (String key : store.keys("").stream()
+                .filter(name -> name.endsWith(".manifest"))
+                .toList()) {
+            byte[] message = StoredObjects.readManifest(store.objects(), key).toBuilder()
+                    .setFormatVersion(StoredObjects.MANIFEST_VERSION - 1)
+                    .build()
+                    .toByteArray();
+            store.put(
+                    key,
+                    ByteBuffer.allocate(message.length + Integer.BYTES)
+                            .put(message)
+                            .putInt(StoredObjects.checksum(message))
+                            .array());
+        }
+        cluster.kill(1);
+        List<String> keys = store.keys("");
+        var other = new BackupCalls(cluster.otherCluster(1).startAll());
+
+        String problem = other.list().getProblems(0).getProblem();
+        assertTrue(problem.contains("has format version 1") && problem.contains("the version that wrote it"), problem);
+        assertEquals("OBJECT_CORRUPT", failureOf(() -> other.restore(backup, "")));
+        assertTrue(store.keys("").containsAll(keys));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.server.Node;
 import dev.balsa.log.crash.CrashFs;
@@ -47,6 +48,11 @@ public final class ScriptedBroker {
     /** Sets an option for the later starts of this broker. */
     public void option(String name, String value) {
         machine.addOptions(Map.of(name, value));
+    }
+
+    /** Installs a version that supports these feature levels, for the later starts of this broker. */
+    public void install(FeatureRange levels) {
+        machine.install(levels);
     }
 
     /** Sends the broker's calls to this store at once, and sets {@code object.store.url} for its later starts. */

@@ -41,10 +41,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
                 directory,
                 number(values, "brokers", file),
                 number(values, "port", file),
-                // Earlier versions appended an incarnation to each controller.
-                List.of(text(values, "controllers", file)
-                        .replaceAll(":[0-9a-f-]{36}", "")
-                        .split(",")),
+                List.of(text(values, "controllers", file).split(",")),
                 Boolean.parseBoolean(values.getProperty("secure")));
     }
 

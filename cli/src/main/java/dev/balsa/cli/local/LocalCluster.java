@@ -138,12 +138,7 @@ final class LocalCluster {
                     "the data directories of all brokers are missing",
                     "restore them, or start a new cluster with another --dir");
         }
-        Path config = configFile(brokerId);
-        String options = Files.readString(config);
-        if (!options.contains("controller.quorum.voters")) {
-            // Written by a version that formatted the directories itself.
-            DurableFile.write(config, options + "\n" + votersOption(layout) + "\n");
-        }
+
         return true;
     }
 
@@ -292,14 +287,7 @@ final class LocalCluster {
     }
 
     ProcessHandle start(int brokerId, List<String> serverCommand) throws IOException {
-        Path config = configFile(brokerId);
-        if (httpListener(brokerId) == null) {
-            // Written by a version without an HTTP listener.
-            DurableFile.write(
-                    config,
-                    Files.readString(config) + "\n" + HTTP_LISTENER + "="
-                            + layout.ports().httpEndpoint(brokerId) + "\n");
-        }
+
         return process(brokerId).startDetached(serverCommand);
     }
 

@@ -1,7 +1,6 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ReplicationDescription;
 import java.io.IOException;
@@ -21,19 +20,7 @@ final class DescribeCommand extends AdminCommand {
     protected void run() throws IOException {
         BalsaAdmin admin = admin();
         // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
-        List<ReplicationDescription> replication = replication(admin);
+        List<ReplicationDescription> replication = admin.describeReplication(topic);
         TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal);
-    }
-
-    private List<ReplicationDescription> replication(BalsaAdmin admin) {
-        try {
-            return admin.describeReplication(topic);
-        } catch (BalsaException e) {
-            if (!e.reason().equals("UNIMPLEMENTED")) {
-                throw e;
-            }
-            terminal.progress("warning: the broker runs an older version that does not report in-sync replicas");
-            return List.of();
-        }
     }
 }

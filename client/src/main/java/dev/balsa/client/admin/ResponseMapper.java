@@ -1,7 +1,6 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.net.PartitionMessages;
-import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.CreateTopicResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;
@@ -99,19 +98,8 @@ final class ResponseMapper {
                 response.getUnderReplicatedList().stream()
                         .map(PartitionMessages::fromProto)
                         .toList(),
-                problems(response),
+                problems(response.getProblemsList()),
                 problems(response.getWarningsList()));
-    }
-
-    /** A broker that does not set {@code healthy} lists no problems either, which must not read as healthy. */
-    private static List<ClusterDescription.Problem> problems(GetClusterResponse response) {
-        boolean isDegraded = response.getLeaderlessCount() + response.getUnderReplicatedCount() > 0
-                || !response.getBrokersList().stream().allMatch(ClusterBroker::getAlive);
-        if (isDegraded && !response.hasHealthy()) {
-            return List.of(new ClusterDescription.Problem(
-                    "UNDER_REPLICATED", -1, "brokers or replicas are down; connect to an upgraded broker for details"));
-        }
-        return problems(response.getProblemsList());
     }
 
     private static List<ClusterDescription.Problem> problems(List<ClusterProblem> problems) {

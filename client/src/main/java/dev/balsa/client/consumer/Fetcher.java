@@ -312,7 +312,7 @@ final class Fetcher {
         int epoch = member.leaderEpoch();
         session.remove(partition);
         if (session.route().byRack() && (partition.replica().isFollower() || !failure.isRetriable())) {
-            // Only a leader's error may reset or fail the partition. Older brokers also reject follower reads.
+            // Only a leader's error may reset or fail the partition.
             partition.replica().useLeader(nowMs);
             context.refresher().requestUpdate(nowMs);
             return;

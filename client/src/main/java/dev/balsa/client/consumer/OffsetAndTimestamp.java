@@ -5,8 +5,7 @@ import java.util.Optional;
 /**
  * The result of a lookup by timestamp.
  *
- * @param timestamp the record's timestamp in epoch milliseconds; -1 from an older broker, which finds only the start of
- *     the batch
+ * @param timestamp the record's timestamp in epoch milliseconds
  * @param leaderEpoch term of the leader that wrote the record
  */
 public record OffsetAndTimestamp(long offset, long timestamp, Optional<Integer> leaderEpoch) {

@@ -5,7 +5,6 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
@@ -150,12 +149,7 @@ final class ConditionalAppends {
         Identity initProducer() throws InterruptedException {
             InitProducerResponse response =
                     call(ProduceServiceGrpc.getInitProducerMethod(), InitProducerRequest.getDefaultInstance());
-            if (!response.getSupportsConditionalAppend()) {
-                throw new UnsupportedVersionException(
-                        "the cluster does not support conditional appends; upgrade every broker"
-                                + " and run `balsa cluster features --upgrade`",
-                        true);
-            }
+
             return new Identity(response.getProducerId(), (short) response.getProducerEpoch());
         }
 

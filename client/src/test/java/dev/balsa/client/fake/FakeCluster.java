@@ -292,7 +292,6 @@ public final class FakeCluster implements AutoCloseable {
         return InitProducerResponse.newBuilder()
                 .setProducerId(nextProducerId++)
                 .setProducerEpoch(firstEpoch)
-                .setSupportsConditionalAppend(appends.isSupported())
                 .build();
     }
 

@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class ScriptedAppends {
     private final Queue<PartitionError> errors = new ConcurrentLinkedQueue<>();
     private final Queue<PartitionWrite> received = new ConcurrentLinkedQueue<>();
-    private volatile boolean isSupported = true;
 
     ScriptedAppends() {}
 
@@ -28,16 +27,8 @@ public final class ScriptedAppends {
                 .build());
     }
 
-    public void withdrawSupport() {
-        isSupported = false;
-    }
-
     public List<PartitionWrite> received() {
         return List.copyOf(received);
-    }
-
-    boolean isSupported() {
-        return isSupported;
     }
 
     ProduceResponse respond(PartitionWrite write) {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.client.BalsaException;
-import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.ScriptedAppends;
 import dev.balsa.common.error.ErrorReason;
@@ -54,13 +53,6 @@ class ProducerAppendTest {
                 8,
                 assertThrows(EndOffsetMismatchException.class, () -> append(5)).endOffset());
         assertFalse(assertThrows(BalsaException.class, () -> append(9)).definitelyNotWritten());
-    }
-
-    @Test
-    void sendsNothingToABrokerThatWouldIgnoreTheCondition() {
-        leader.withdrawSupport();
-        assertThrows(UnsupportedVersionException.class, () -> append(0));
-        assertEquals(List.of(), leader.received());
     }
 
     private long append(long expectedOffset) {

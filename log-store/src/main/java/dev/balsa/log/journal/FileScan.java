@@ -97,10 +97,10 @@ final class FileScan {
                 return;
             }
             int format = JournalBlock.format(chunk, at);
-            if (format > JournalBlock.FORMAT) {
+            if (format != JournalBlock.FORMAT) {
                 throw new IOException(file.path() + " has journal format " + format
-                        + ", but this version of Balsa reads formats up to " + JournalBlock.FORMAT
-                        + "; run the newer version that wrote it");
+                        + ", but this version of Balsa reads only " + JournalBlock.FORMAT
+                        + "; run the version that wrote it");
             }
             expectBlocks(JournalBlock.fileBlocks(chunk, at));
             long generation = JournalBlock.generation(chunk, at);

@@ -29,11 +29,7 @@ import java.util.zip.CRC32C;
  * that are otherwise valid.
  */
 final class JournalBlock {
-    /** The format that this version writes, and the newest that it reads. */
     static final short FORMAT = 4;
-
-    /** Has the same layout. Earlier versions wrote it at every start, until they had read the feature level. */
-    private static final short OLDEST_FORMAT = 3;
 
     static final int BYTES = FileIo.BLOCK_BYTES;
     static final int HEADER_BYTES = 64;
@@ -102,8 +98,7 @@ final class JournalBlock {
         return buffer.getInt(at) == MAGIC
                 && buffer.getInt(at + CHECKSUM_AT) == checksum(buffer, at)
                 && buffer.getLong(at + COVERED_AT) == owner
-                && buffer.getInt(at + BLOCK_IN_FILE_AT) == blockInFile
-                && format(buffer, at) >= OLDEST_FORMAT;
+                && buffer.getInt(at + BLOCK_IN_FILE_AT) == blockInFile;
     }
 
     static int format(ByteBuffer buffer, int at) {

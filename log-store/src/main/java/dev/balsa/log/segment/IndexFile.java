@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record IndexFile(SegmentSummary summary, SparseIndex index) {
     private static final long MAGIC = ChecksumEnvelope.magic("BALSAIDX");
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
     private static final int MAX_BYTES = 256 << 20;
 
     void write(FileIo io, Path path, SmallFile.Syncer syncer) throws IOException {

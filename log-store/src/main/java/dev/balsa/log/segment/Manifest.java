@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -15,15 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists a group's closed segments, so that recovery reads a single file and segments can be verified. A
  * {@link ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startNumber u64, count u32, and
- * one {@link SegmentSummary} per closed segment, oldest first. If any segment has a number other than its base offset,
- * one number u64 per closed segment follows.
+ * one {@link SegmentSummary} per closed segment, oldest first, each preceded by the segment's number u64.
  *
  * @param startNumber number of the oldest segment, possibly the active one; older files are pending deletion
  * @param closed by segment number
  */
 record Manifest(RaftGroupId group, long startNumber, NavigableMap<Long, SegmentSummary> closed) {
     private static final long MAGIC = ChecksumEnvelope.magic("BALSAMAN");
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
     private static final int MAX_BYTES = 256 << 20;
     private static final int FIXED_BODY_BYTES = 20;
 
@@ -31,15 +30,11 @@ record Manifest(RaftGroupId group, long startNumber, NavigableMap<Long, SegmentS
         List<byte[]> encoded =
                 closed.values().stream().map(SegmentSummary::encode).toList();
         int size = encoded.stream().mapToInt(bytes -> bytes.length).sum();
-        boolean hasNumbers = closed.entrySet().stream()
-                .anyMatch(one -> one.getKey() != one.getValue().header().baseOffset());
-        ByteBuffer out =
-                ChecksumEnvelope.allocate(FIXED_BODY_BYTES + size + (hasNumbers ? Long.BYTES * closed.size() : 0));
+
+        ByteBuffer out = ChecksumEnvelope.allocate(FIXED_BODY_BYTES + size + Long.BYTES * closed.size());
         out.putLong(group.value()).putLong(startNumber).putInt(closed.size());
-        encoded.forEach(out::put);
-        if (hasNumbers) {
-            closed.keySet().forEach(out::putLong);
-        }
+        Iterator<byte[]> summaries = encoded.iterator();
+        closed.keySet().forEach(number -> out.putLong(number).put(summaries.next()));
         SmallFile.replace(io, path, ChecksumEnvelope.seal(out, MAGIC, VERSION), syncer);
     }
 
@@ -53,17 +48,9 @@ record Manifest(RaftGroupId group, long startNumber, NavigableMap<Long, SegmentS
             RaftGroupId group = new RaftGroupId(in.getLong());
             long startNumber = in.getLong();
             int count = in.getInt();
-            List<SegmentSummary> summaries = new ArrayList<>();
-            for (int i = 0; i < count; i++) {
-                summaries.add(SegmentSummary.decode(in));
-            }
             NavigableMap<Long, SegmentSummary> closed = new TreeMap<>();
-            for (SegmentSummary summary : summaries) {
-                closed.put(
-                        in.remaining() >= Long.BYTES
-                                ? in.getLong()
-                                : summary.header().baseOffset(),
-                        summary);
+            for (int i = 0; i < count; i++) {
+                closed.put(SegmentSummary.readLong(in), SegmentSummary.decode(in));
             }
             return new Manifest(group, startNumber, closed);
         } catch (NoSuchFileException | CorruptMetadataException | IllegalArgumentException unusable) {

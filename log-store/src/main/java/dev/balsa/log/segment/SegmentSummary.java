@@ -14,13 +14,13 @@ import java.util.List;
  *
  * <pre>
  *  0 headerLength u32, then the segment header as stored in the file
- *    lastIndex u64 | lastTerm u32 | lastKind u8 | hasShareBytes u8 | 2 reserved
+ *    lastIndex u64 | lastTerm u32 | lastKind u8 | 3 reserved
  *    nextOffset u64 | logBytes u64 | logChecksum u32 | termCount u32
  *    maxTimestampMs i64 | firstAppendTimeMs i64 | lastAppendTimeMs i64
  *    logStartOffset u64 | segmentBytes u64
  *    per term: index u64 | offset u64 | term u32
  *    configurationCount u32, per configuration: index u64 | length u32 | {@link Configuration#encode}
- *    shareBytes u64, only if hasShareBytes is 1
+ *    shareBytes u64
  * </pre>
  *
  * @param lastKind code of the last entry's kind, 0 if there is no entry
@@ -94,13 +94,10 @@ record SegmentSummary(
         for (byte[] configuration : encodedConfigurations) {
             size += 12 + configuration.length;
         }
-        ByteBuffer out = ByteBuffer.allocate(size + (shareBytes > 0 ? Long.BYTES : 0));
+        ByteBuffer out = ByteBuffer.allocate(size + Long.BYTES);
         out.putInt(headerBytes.remaining()).put(headerBytes);
-        out.putLong(lastIndex)
-                .putInt(lastTerm)
-                .put((byte) lastKind)
-                .put((byte) (shareBytes > 0 ? 1 : 0))
-                .put(new byte[2]);
+        out.putLong(lastIndex).putInt(lastTerm).put((byte) lastKind).put(new byte[3]);
+
         out.putLong(nextOffset).putLong(logBytes).putInt(logChecksum).putInt(terms.size());
         out.putLong(maxTimestampMs).putLong(firstAppendTimeMs).putLong(lastAppendTimeMs);
         out.putLong(control.logStartOffset()).putLong(control.segmentBytes());
@@ -114,9 +111,7 @@ record SegmentSummary(
                     .putInt(configuration.length)
                     .put(configuration);
         }
-        if (shareBytes > 0) {
-            out.putLong(shareBytes);
-        }
+        out.putLong(shareBytes);
         return out.array();
     }
 
@@ -127,8 +122,7 @@ record SegmentSummary(
         long lastIndex = in.getLong();
         int lastTerm = in.getInt();
         int lastKind = in.get();
-        boolean hasShareBytes = in.get() != 0;
-        in.get(new byte[2]);
+        in.get(new byte[3]);
         long nextOffset = in.getLong();
         long logBytes = in.getLong();
         int logChecksum = in.getInt();
@@ -159,10 +153,10 @@ record SegmentSummary(
                 new ControlState(logStartOffset, segmentBytes),
                 terms(in, termCount),
                 configurations(in),
-                hasShareBytes ? readLong(in) : 0);
+                readLong(in));
     }
 
-    private static long readLong(ByteBuffer in) throws CorruptMetadataException {
+    static long readLong(ByteBuffer in) throws CorruptMetadataException {
         require(in, Long.BYTES);
         return in.getLong();
     }

@@ -171,6 +171,6 @@ class JournalRecoveryTest {
 
         String message =
                 String.valueOf(assertThrows(IOException.class, () -> open(disk)).getMessage());
-        assertTrue(message.contains("journal format 99") && message.contains("run the newer version"), message);
+        assertTrue(message.contains("journal format 99") && message.contains("run the version"), message);
     }
 }

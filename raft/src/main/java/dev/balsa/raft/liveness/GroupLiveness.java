@@ -147,7 +147,7 @@ public final class GroupLiveness {
         clientTick = NEVER;
     }
 
-    /** Always true for a group that is not paced, so that followers of an older version put it first. */
+    /** Always true for a group that is not paced. */
     public boolean hasWaitingClients() {
         return !isPaced
                 || hasWaitingRequests

@@ -68,7 +68,7 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, bo
                 | (hasShareReserve ? SHARE_RESERVE_BIT : 0);
     }
 
-    /** Decodes {@link #code}. A version without {@link Capacity#RESERVE} decodes it as full. */
+    /** Decodes {@link #code}. */
     public static DiskState ofCode(int code) {
         if (code == 0) {
             return HEALTHY;

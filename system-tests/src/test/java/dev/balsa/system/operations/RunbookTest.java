@@ -38,7 +38,7 @@ class RunbookTest {
         site.close();
     }
 
-    /** Both versions of the upgrade are this build; {@code OldDataDirectoryTest} covers the change of formats. */
+    /** Both versions of the upgrade are this build; {@code RollingUpgradeTest} covers a change of the level. */
     @Test
     void backupRestoreUpgradeAndChangedAddresses() throws Exception {
         String readOne = "balsa consume orders --group billing --from earliest --max-records 1";

@@ -12,9 +12,7 @@ import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -25,7 +23,6 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ListTopicsRequest;
 import dev.balsa.proto.v1.ListTopicsResponse;
 import java.util.ArrayList;
@@ -33,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +48,7 @@ public final class AdminApi {
     private final TopicVisibility visibility;
     private final MetadataPropagation propagation;
     private final TopicDefaultsCache defaults;
-    private final BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits;
+    private final Function<PartitionImage, BatchLimit> replicaLimits;
     private final AccessControl accessControl;
 
     /** @param replicaLimits returns the largest batch that the brokers of a partition take */
@@ -62,7 +59,7 @@ public final class AdminApi {
             TopicVisibility visibility,
             MetadataPropagation propagation,
             TopicDefaultsCache defaults,
-            BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits,
+            Function<PartitionImage, BatchLimit> replicaLimits,
             AccessControl accessControl) {
         this.accessControl = accessControl;
         this.replicaLimits = replicaLimits;
@@ -72,20 +69,6 @@ public final class AdminApi {
         this.visibility = visibility;
         this.propagation = propagation;
         this.defaults = defaults;
-    }
-
-    /**
-     * Rejects a request field that a controller of the baseline does not know. If the request were forwarded to one, it
-     * would ignore the field and make another change than the client has asked for.
-     */
-    public void checkUpgraded(String field, boolean isSet) throws FailureException {
-        int level = metadata.image().featureLevel();
-        // A new cluster has no level until its first registration.
-        if (isSet && level != FeatureLevel.UNSET && level < FeatureLevel.KAFKA_ADMINISTRATION) {
-            String message = field + " needs feature level " + FeatureLevel.KAFKA_ADMINISTRATION
-                    + "; upgrade every broker and run `balsa cluster features --upgrade`";
-            throw Failure.of(ErrorReason.UNSUPPORTED_VERSION, message).toException();
-        }
     }
 
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
@@ -291,9 +274,7 @@ public final class AdminApi {
         TopicImage topic = changed.topic();
         MetadataImage image = metadata.image();
         long allowedBytes = defaults.of(image).valueOf(TopicOption.MAX_MESSAGE_BYTES, topic.configs());
-        BatchLimit limit = topic.partitions().stream()
-                .map(partition -> replicaLimits.apply(image, partition))
-                .reduce(BatchLimit.HIGHEST, BatchLimit::min);
+        BatchLimit limit = topic.partitions().stream().map(replicaLimits).reduce(BatchLimit.HIGHEST, BatchLimit::min);
         if (allowedBytes <= limit.maxBytes()) {
             return changed;
         }

@@ -30,16 +30,13 @@ public final class FetchedRecords {
     /**
      * Wraps batches that another broker has read.
      *
-     * @param nextOffset the offset to fetch next; raised to the end of the last batch, since older brokers do not
-     *     report it
+     * @param nextOffset the offset to fetch next
      */
     public static FetchedRecords of(List<ByteBuffer> batches, long nextOffset, OffsetBounds bounds) {
         return new FetchedRecords(new ReadOutcome.Found(
                 batches,
                 batches.stream().mapToLong(ByteBuffer::remaining).sum(),
-                batches.isEmpty()
-                        ? nextOffset
-                        : Math.max(nextOffset, parse(batches.getLast()).nextOffset()),
+                nextOffset,
                 0,
                 bounds.highWatermark(),
                 bounds.lastStableOffset(),

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import java.util.function.Function;
@@ -25,9 +24,7 @@ public final class ReplicaSelector {
      * @param listener returns a broker's endpoint for the client's protocol, or an empty string if it has none
      */
     public ReadPreference forRack(String rack, Function<BrokerRegistration, String> listener) {
-        if (metadata.get().featureLevel() < FeatureLevel.FOLLOWER_FETCH) {
-            return ReadPreference.LEADER;
-        }
+
         if (rack.isEmpty() || !isRackAware) {
             return ReadPreference.ANY_REPLICA;
         }

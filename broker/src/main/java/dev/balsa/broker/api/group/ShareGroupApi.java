@@ -17,7 +17,6 @@ import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;
@@ -95,7 +94,7 @@ public final class ShareGroupApi {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(group));
             MetadataImage image = metadata.image();
-            checkFeatureLevel(image);
+            checkLoaded(image);
             var heartbeat = GroupRequest.Heartbeat.share(
                     group,
                     memberId,
@@ -122,16 +121,9 @@ public final class ShareGroupApi {
                                 : creation.thenApply(_ -> assigned));
     }
 
-    private static void checkFeatureLevel(MetadataImage image) throws FailureException {
+    private static void checkLoaded(MetadataImage image) throws FailureException {
         if (image.brokers().isEmpty()) {
             throw Failures.noLeader("this broker has not received the cluster metadata yet")
-                    .toException();
-        }
-        if (image.featureLevel() < FeatureLevel.QUEUES) {
-            throw Failure.of(
-                            ErrorReason.UNSUPPORTED_VERSION,
-                            "share groups need feature level " + FeatureLevel.QUEUES
-                                    + "; run `balsa cluster features --upgrade`")
                     .toException();
         }
     }

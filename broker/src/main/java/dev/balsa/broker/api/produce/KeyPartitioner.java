@@ -9,7 +9,6 @@ import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
@@ -47,37 +46,18 @@ public final class KeyPartitioner {
      */
     public CompletableFuture<List<SplitWrite>> split(
             RequestContext context, List<PartitionWrite> writes, long sizeBytes) {
-        // The forwarding broker has chosen already, and omits partition 0 if it is of an earlier version.
+        // The forwarding broker has chosen already.
         return Interception.isForwarded(context)
                 ? unsplit(writes)
                 : choose(context, writes, sizeBytes, turn::getAndIncrement);
     }
 
     /**
-     * Like {@link #split}, but with the same result for every attempt that sees the same partition counts. Below
-     * feature level 9, it fails with {@code UNSUPPORTED_VERSION} if a key belongs to a partition other than 0.
+     * Like {@link #split}, but with the same result for every attempt that sees the same partition counts.
      */
     public CompletableFuture<List<SplitWrite>> splitTransaction(
             RequestContext context, List<PartitionWrite> writes, long sizeBytes, long sequence) {
-        int featureLevel = shared.featureLevel().getAsInt();
-        if (featureLevel >= FeatureLevel.KEYED_TRANSACTIONS) {
-            return choose(context, writes, sizeBytes, () -> sequence);
-        }
-        return Futures.attempt(() -> {
-            if (!Interception.isForwarded(context) && needsSplit(context, writes)) {
-                if (featureLevel == FeatureLevel.UNSET) {
-                    throw Failures.noLeader("this broker has not loaded the metadata yet")
-                            .toException();
-                }
-                throw Failure.of(
-                                ErrorReason.UNSUPPORTED_VERSION,
-                                "partitioning a transaction by key needs feature level "
-                                        + FeatureLevel.KEYED_TRANSACTIONS
-                                        + "; set the partition, or run `balsa cluster features --upgrade`")
-                        .toException();
-            }
-            return unsplit(writes);
-        });
+        return choose(context, writes, sizeBytes, () -> sequence);
     }
 
     /** Whether {@link #split} might choose a partition other than 0. */

@@ -16,7 +16,6 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
@@ -33,7 +32,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Appends record batches to partitions. See {@link WriteValidation} for the threads that validate them. */
@@ -93,7 +91,7 @@ public final class ProduceApi {
             this(writes, acks, timeoutMs, sizeBytes, null);
         }
 
-        void validate(int featureLevel) throws FailureException {
+        void validate() throws FailureException {
             Failures.checkRange("the number of writes", writes.size(), 1, MAX_WRITES);
             if (transactionalId != null && acks != Acks.QUORUM) {
                 throw Failures.invalid(
@@ -101,7 +99,7 @@ public final class ProduceApi {
                         .toException();
             }
             for (Write write : writes) {
-                write.condition().validate(acks, featureLevel);
+                write.condition().validate(acks);
             }
             if (timeoutMs < 0) {
                 throw Failures.invalid("timeout_ms is " + timeoutMs + "; use 0 for the default or a positive number")
@@ -134,12 +132,11 @@ public final class ProduceApi {
             MonotonicClock clock,
             AccessControl accessControl,
             Quotas quotas,
-            Interception interception,
-            IntSupplier featureLevel) {
+            Interception interception) {
         this.accessControl = accessControl;
         this.quotas = quotas;
         this.producerIds = producerIds;
-        this.shared = new WritePath.Dependencies(router, validation, topics, budget, clock, interception, featureLevel);
+        this.shared = new WritePath.Dependencies(router, validation, topics, budget, clock, interception);
         this.partitioner = new KeyPartitioner(shared, accessControl);
     }
 
@@ -172,7 +169,7 @@ public final class ProduceApi {
             Request request,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
         return accessControl.serve(context, access -> {
-            request.validate(shared.featureLevel().getAsInt());
+            request.validate();
             Quotas.Meter meter = quotas.meter(context, Quota.Direction.PRODUCE);
             long excessNanos = meter.delayNanos() - MAX_QUOTA_DELAY_NANOS;
             if (excessNanos > 0) {
@@ -208,11 +205,6 @@ public final class ProduceApi {
             path.start(prepared.get(i), pipeline, outcome::complete);
         }
         return Futures.all(results);
-    }
-
-    /** Whether every broker checks a {@link WriteCondition}. Once true, it stays true. */
-    public boolean supportsConditions() {
-        return shared.featureLevel().getAsInt() >= FeatureLevel.CONDITIONAL_APPEND;
     }
 
     /** Opens a pipelined session and asks the client for its first request. */

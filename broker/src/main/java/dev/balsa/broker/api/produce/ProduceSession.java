@@ -131,7 +131,7 @@ public final class ProduceSession {
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding)
             throws FailureException {
         Access access = accessControl.of(context);
-        request.validate(path.featureLevel());
+        request.validate();
         watch.onRequest(request.writes().stream().map(write -> write.partition().topic()));
 
         InFlight inFlight = new InFlight(correlationId, request, path.charge(request.sizeBytes()));

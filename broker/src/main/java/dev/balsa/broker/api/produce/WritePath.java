@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +42,7 @@ final class WritePath {
             TopicAutoCreation topics,
             ByteBudget budget,
             MonotonicClock clock,
-            Interception interception,
-            IntSupplier featureLevel) {}
+            Interception interception) {}
 
     private final Dependencies shared;
     private final RequestContext context;
@@ -58,10 +56,6 @@ final class WritePath {
         this.share = context.memory().produceShare();
         this.meter = meter;
         this.sequence = shared.validation().newSequence(context);
-    }
-
-    int featureLevel() {
-        return shared.featureLevel().getAsInt();
     }
 
     boolean isIntercepted() {

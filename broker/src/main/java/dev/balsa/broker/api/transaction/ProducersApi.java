@@ -6,8 +6,6 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
@@ -18,7 +16,6 @@ import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerState;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AbortOpenTransactionRequest;
 import dev.balsa.proto.v1.AbortOpenTransactionResponse;
 import dev.balsa.proto.v1.DescribeProducersRequest;
@@ -95,13 +92,7 @@ public final class ProducersApi {
                     : AclOperation.ALTER;
             access.requireAndAudit("AbortOpenTransaction", operation, Resource.CLUSTER);
             PartitionReplica replica = router.localLeader(CommonMessages.partition(request.getTarget()));
-            if (metadata.image().featureLevel() < FeatureLevel.KAFKA_ADMINISTRATION) {
-                throw Failure.of(
-                                ErrorReason.UNSUPPORTED_VERSION,
-                                "an abort by producer id needs feature level " + FeatureLevel.KAFKA_ADMINISTRATION
-                                        + "; run `balsa cluster features --upgrade`, or `balsa transaction abort`")
-                        .toException();
-            }
+
             return abort.run(replica, request.getProducerId(), request.getProducerEpoch())
                     .thenApply(aborted -> AbortOpenTransactionResponse.newBuilder()
                             .setAborted(aborted)

@@ -262,19 +262,9 @@ public final class TransactionApi {
             context.memory().releaseListing(pagesBytes);
             int missing = partitions - page.getCoveredPartitionsCount();
             return missing <= 0
-                    ? CompletableFuture.completedFuture(localOnly ? page : filtered(page, filter))
+                    ? CompletableFuture.completedFuture(page)
                     : Futures.failed(Failures.noLeader(missing + " transaction coordinators are unreachable"));
         });
-    }
-
-    /** During an upgrade, other brokers may not know every filter. */
-    private static ListTransactionsResponse filtered(
-            ListTransactionsResponse page, Predicate<TransactionDescription> filter) {
-        return page.toBuilder()
-                .clearTransactions()
-                .addAllTransactions(
-                        page.getTransactionsList().stream().filter(filter).toList())
-                .build();
     }
 
     private ListTransactionsResponse page(

@@ -8,15 +8,11 @@ import java.util.List;
  * The state of one reachable broker.
  *
  * @param metadataVersion the index up to which it has applied the metadata log
- * @param appliesCuts false for an older version, which skips {@code PartitionCut} records
  * @param fenced the data directories that it no longer exchanges Raft messages with
  */
 public record BrokerInspection(
-        ReplicaId directory,
-        long metadataVersion,
-        boolean appliesCuts,
-        List<ReplicaId> fenced,
-        List<Survivor> replicas) {
+        ReplicaId directory, long metadataVersion, List<ReplicaId> fenced, List<Survivor> replicas) {
+
     public BrokerInspection {
         fenced = List.copyOf(fenced);
         replicas = List.copyOf(replicas);

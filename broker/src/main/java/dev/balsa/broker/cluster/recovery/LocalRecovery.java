@@ -66,7 +66,7 @@ public final class LocalRecovery {
         return fenced().thenCompose(fenced -> host.inspect()
                 .thenCompose(this::survivors)
                 .thenApply(
-                        survivors -> new BrokerInspection(self, metadata.image().version(), true, fenced, survivors)));
+                        survivors -> new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */

@@ -23,7 +23,6 @@ final class RecoveryMessages {
                 .setStartId(startId)
                 .setDirectory(encode(broker.directory()))
                 .setMetadataVersion(broker.metadataVersion())
-                .setAppliesCuts(broker.appliesCuts())
                 .addAllFenced(encode(broker.fenced()))
                 .addAllReplicas(
                         broker.replicas().stream().map(RecoveryMessages::encode).toList())
@@ -88,7 +87,6 @@ final class RecoveryMessages {
         return new BrokerInspection(
                 directory,
                 message.getMetadataVersion(),
-                message.getAppliesCuts(),
                 decode(message.getFencedList()),
                 message.getReplicasList().stream()
                         .map(replica -> decode(directory, replica))

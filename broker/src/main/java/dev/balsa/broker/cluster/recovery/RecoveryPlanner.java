@@ -120,10 +120,7 @@ final class RecoveryPlanner {
 
     /** Returns the log end offset of each partition to recover. Skips internal topics, which no group consumes. */
     List<PartitionCut> cuts(List<LostGroup> groups) {
-        if (!live.values().stream().allMatch(BrokerInspection::appliesCuts)) {
-            // Commits through a broker that has skipped a cut would look older than the cut, and be moved back to it.
-            return List.of();
-        }
+
         List<PartitionCut> cuts = new ArrayList<>();
         for (LostGroup group : groups) {
             if (group.step() instanceof RecoveryStep.Force force

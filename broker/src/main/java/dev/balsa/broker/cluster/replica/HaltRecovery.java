@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
@@ -299,10 +298,7 @@ public final class HaltRecovery {
             refuse(replica, "this broker has not caught up with the metadata log");
             return;
         }
-        if (current.featureLevel() < FeatureLevel.REPLICA_REBUILD) {
-            refuse(replica, "the cluster is below feature level " + FeatureLevel.REPLICA_REBUILD);
-            return;
-        }
+
         List<CompletableFuture<Outcome>> responses = current.placedReplicas(assignment.partition()).stream()
                 .map(ReplicaId::brokerId)
                 .filter(id -> id != dependencies.self().brokerId())

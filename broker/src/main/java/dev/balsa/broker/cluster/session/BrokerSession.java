@@ -3,10 +3,8 @@ package dev.balsa.broker.cluster.session;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -42,7 +40,6 @@ public final class BrokerSession {
     private boolean rejected;
     private boolean unreachable;
     private long failedRegistrations;
-    private boolean hasCheckedDefaults;
 
     private volatile boolean registered;
     private volatile long requiredVersion = Long.MAX_VALUE;
@@ -103,10 +100,6 @@ public final class BrokerSession {
                 return;
             }
             callInFlight = true;
-            if (!hasCheckedDefaults && isReady()) {
-                hasCheckedDefaults = true;
-                warnOfUnregisteredDefaults();
-            }
         }
         if (registered && isRegisteredElsewhere()) {
             LOG.warn("The metadata lists other addresses or options for broker {}; registering again", brokerId);
@@ -116,18 +109,6 @@ public final class BrokerSession {
             heartbeat();
         } else {
             register();
-        }
-    }
-
-    /** Health cannot report this, because it reads the registrations. */
-    private void warnOfUnregisteredDefaults() {
-        MetadataImage image = metadata.image();
-        if (image.featureLevel() < FeatureLevel.KAFKA_ADMINISTRATION
-                && !TopicDefaults.of(image, brokerId, registration.get().topicDefaults())
-                        .conflicts()
-                        .isEmpty()) {
-            LOG.warn(
-                    "The configured defaults for retention and compaction apply only in part until you run `balsa cluster features --upgrade`");
         }
     }
 
@@ -150,8 +131,7 @@ public final class BrokerSession {
                 && !(listed.endpoint().equals(self.endpoint())
                         && listed.peerEndpoint().equals(self.peerEndpoint())
                         && listed.kafkaEndpoint().equals(self.kafkaEndpoint())
-                        && listed.topicDefaults()
-                                .equals(self.storedAt(image.featureLevel()).topicDefaults()));
+                        && listed.topicDefaults().equals(self.topicDefaults()));
     }
 
     private void register() {

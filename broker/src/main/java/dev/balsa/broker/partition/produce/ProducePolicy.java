@@ -16,7 +16,7 @@ import dev.balsa.common.record.CompressionType;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,7 @@ public record ProducePolicy(
             MetadataImage image,
             RaftGroupId group,
             TopicDefaultsCache topicDefaults,
-            BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits) {
+            Function<PartitionImage, BatchLimit> replicaLimits) {
         TopicDefaults defaults = topicDefaults.of(image);
         PartitionAssignment assignment = image.partition(group);
         TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
@@ -57,7 +57,7 @@ public record ProducePolicy(
                 defaults.valueOf(TopicOption.MAX_DECOMPRESSED_MESSAGE_BYTES, configs),
                 assignment == null
                         ? BatchLimit.ofTopic(BatchLimit.MIN_BROKER_BYTES)
-                        : replicaLimits.apply(image, assignment.partition()),
+                        : replicaLimits.apply(assignment.partition()),
                 defaults.timestampType(configs),
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_BEFORE_MAX_MS, configs),
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),

@@ -2,7 +2,6 @@ package dev.balsa.broker.partition.retention;
 
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.CleanupPolicy;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -48,12 +47,10 @@ public final class TopicPolicies {
 
     /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
     private RetentionPolicy policy(TopicImage topic, MetadataImage image) {
-        return TopicName.isInternal(topic.name())
-                ? stateLogPolicy
-                : policy(topic.configs(), topicDefaults.of(image), image.featureLevel());
+        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs(), topicDefaults.of(image));
     }
 
-    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults, int featureLevel) {
+    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults) {
         CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
         long retentionBytes = cleanup.deletes()
                 ? Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.RETENTION_BYTES, configs))
@@ -64,7 +61,7 @@ public final class TopicPolicies {
                 segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
                 cleanup.compacts() ? compaction(configs, defaults) : null,
-                featureLevel < FeatureLevel.OBJECT_STORAGE ? TieringPolicy.OFF : tiering(configs, defaults));
+                tiering(configs, defaults));
     }
 
     private static TieringPolicy tiering(Map<String, String> configs, TopicDefaults defaults) {

@@ -20,7 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
-/** Both ends of the discovery RPC. Malformed states are rejected here. Thread-safe; never blocks. */
+/** Both ends of the discovery RPC. Rejects malformed states and other protocol versions. Thread-safe; never blocks. */
 public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServiceImplBase {
     private static final int MAX_QUEUED = 1_024;
 
@@ -36,7 +36,7 @@ public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServic
 
     @Override
     public void probe(ProbeRequest request, StreamObserver<ProbeResponse> responses) {
-        Status status = validate(request.getState());
+        Status status = validate(request.getProtocolVersion(), request.getMaxProtocolVersion(), request.getState());
         if (!status.isOk()) {
             responses.onError(status.asRuntimeException());
         } else if (!capacity.tryAcquire()) {
@@ -49,6 +49,8 @@ public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServic
             thread.execute(() -> {
                 capacity.release();
                 responses.onNext(ProbeResponse.newBuilder()
+                        .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
+                        .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                         .setState(handler.apply(request.getState()))
                         .build());
                 responses.onCompleted();
@@ -63,27 +65,42 @@ public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServic
      */
     public static void probe(Channel channel, NodeState request, BiConsumer<NodeState, Status> callback) {
         DiscoveryServiceGrpc.newStub(channel)
-                .probe(ProbeRequest.newBuilder().setState(request).build(), new StreamObserver<>() {
-                    private NodeState state = NodeState.getDefaultInstance();
+                .probe(
+                        ProbeRequest.newBuilder()
+                                .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
+                                .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
+                                .setState(request)
+                                .build(),
+                        new StreamObserver<>() {
+                            private ProbeResponse last = ProbeResponse.getDefaultInstance();
 
-                    @Override
-                    public void onNext(ProbeResponse response) {
-                        state = response.getState();
-                    }
+                            @Override
+                            public void onNext(ProbeResponse response) {
+                                last = response;
+                            }
 
-                    @Override
-                    public void onError(Throwable error) {
-                        callback.accept(state, Status.fromThrowable(error));
-                    }
+                            @Override
+                            public void onError(Throwable error) {
+                                callback.accept(last.getState(), Status.fromThrowable(error));
+                            }
 
-                    @Override
-                    public void onCompleted() {
-                        callback.accept(state, validate(state));
-                    }
-                });
+                            @Override
+                            public void onCompleted() {
+                                callback.accept(
+                                        last.getState(),
+                                        validate(
+                                                last.getProtocolVersion(),
+                                                last.getMaxProtocolVersion(),
+                                                last.getState()));
+                            }
+                        });
     }
 
-    private static Status validate(NodeState state) {
+    private static Status validate(int minVersion, int maxVersion, NodeState state) {
+        Status versions = new ProtocolVersions(minVersion, maxVersion).check();
+        if (!versions.isOk()) {
+            return versions;
+        }
         try {
             var _ = UUID.fromString(state.getIncarnation());
             var _ = URI.create("dns://" + Endpoint.parse(state.getEndpoint()));

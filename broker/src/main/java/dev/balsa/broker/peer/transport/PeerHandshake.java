@@ -61,11 +61,9 @@ final class PeerHandshake {
 
     private static @Nullable Status validateCommon(PeerHello hello, PeerIdentity self) {
         // Check the version first, since it determines the meaning of the other fields.
-        ProtocolVersions offered = ProtocolVersions.of(hello);
-        if (ProtocolVersions.SUPPORTED.negotiate(offered).isEmpty()) {
-            return Status.FAILED_PRECONDITION.withDescription(
-                    "the peer supports protocol versions " + offered + ", broker " + self.brokerId() + " supports "
-                            + ProtocolVersions.SUPPORTED + ": run the same version on both brokers");
+        Status versions = ProtocolVersions.of(hello).check();
+        if (!versions.isOk()) {
+            return versions;
         }
         if (!hello.getClusterId().equals(self.clusterId())) {
             return Status.FAILED_PRECONDITION.withDescription("broker " + hello.getBrokerId() + " belongs to cluster "

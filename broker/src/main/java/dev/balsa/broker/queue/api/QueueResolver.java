@@ -6,11 +6,9 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataPropagation;
 import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
-import dev.balsa.broker.controller.FeatureControl;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;
@@ -144,8 +142,6 @@ public final class QueueResolver {
 
     private CompletableFuture<Boolean> create(MetadataImage image, Name name, QueueStart start)
             throws FailureException {
-        FeatureControl.checkLevel("a queue", FeatureLevel.QUEUES, image.featureLevel());
-
         Failure restoring = image.backups().restoreInProgress(name.topic());
         TopicImage topic = image.topic(name.topic());
         if (restoring != null || topic == null) {

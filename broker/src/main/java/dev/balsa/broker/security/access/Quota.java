@@ -50,11 +50,6 @@ public record Quota(QuotaEntity entity, Map<String, Double> values) implements S
         return values.getOrDefault(direction.key(), 0.0).longValue();
     }
 
-    /** Whether it has nothing but the byte rates of a principal. */
-    public boolean isPrincipalRates() {
-        return entity.principal().isPresent() && BYTE_RATES.containsAll(values.keySet());
-    }
-
     /** @throws FailureException {@code INVALID_REQUEST} */
     public void validate() throws FailureException {
         entity.validate();

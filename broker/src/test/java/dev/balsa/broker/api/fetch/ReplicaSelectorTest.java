@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -14,9 +13,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class ReplicaSelectorTest {
-    private static ReplicaSelector selector(int featureLevel, boolean isRackAware) {
+    private static ReplicaSelector selector(boolean isRackAware) {
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.FeatureLevelRaised(featureLevel))
                 .apply(new MetadataRecord.BrokerRegistered(
                         new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "a", false)))
                 .image();
@@ -25,7 +23,7 @@ class ReplicaSelectorTest {
 
     @Test
     void nearbyBrokerHasTheRackAndTheListenerOfTheClient() {
-        ReplicaSelector selector = selector(FeatureLevel.FOLLOWER_FETCH, true);
+        ReplicaSelector selector = selector(true);
         assertTrue(
                 selector.forRack("a", BrokerRegistration::endpoint).isNearby().test(1));
         assertFalse(
@@ -38,16 +36,7 @@ class ReplicaSelectorTest {
     }
 
     @Test
-    void followersServeNothingBelowTheirFeatureLevel() {
-        assertEquals(
-                ReadPreference.LEADER,
-                selector(FeatureLevel.BASELINE, true).forRack("a", BrokerRegistration::endpoint));
-    }
-
-    @Test
     void referralsCanBeTurnedOff() {
-        assertEquals(
-                ReadPreference.ANY_REPLICA,
-                selector(FeatureLevel.FOLLOWER_FETCH, false).forRack("a", BrokerRegistration::endpoint));
+        assertEquals(ReadPreference.ANY_REPLICA, selector(false).forRack("a", BrokerRegistration::endpoint));
     }
 }

@@ -77,8 +77,7 @@ class RecoveryPlannerTest {
         return new RecoveryPlanner(
                         MetadataImage.EMPTY,
                         Arrays.stream(replicas)
-                                .map(replica ->
-                                        new BrokerInspection(replica.id(), 0, true, List.of(), List.of(replica)))
+                                .map(replica -> new BrokerInspection(replica.id(), 0, List.of(), List.of(replica)))
                                 .toList())
                 .lostGroups();
     }
@@ -159,20 +158,19 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void cutIsRecordedOnlyIfEverySurvivorAppliesIt() {
+    void cutIsAtTheEndOfTheSurvivorsLog() {
         assertEquals(
                 List.of(4L),
-                cuts(true).stream().map(record -> record.cut().endOffset()).toList());
-        assertEquals(List.of(), cuts(false));
+                cuts().stream().map(record -> record.cut().endOffset()).toList());
     }
 
-    private static List<MetadataRecord.PartitionCut> cuts(boolean otherAppliesCuts) {
+    private static List<MetadataRecord.PartitionCut> cuts() {
         var survivor = new Survivor(PARTITION, id(1), 1, null, false, false, FIVE, committed(4), 4, 0, 0);
         var planner = new RecoveryPlanner(
                 imageWithTopic("t"),
                 List.of(
-                        new BrokerInspection(id(1), 0, true, List.of(), List.of(survivor)),
-                        new BrokerInspection(id(2), 0, otherAppliesCuts, List.of(), List.of())));
+                        new BrokerInspection(id(1), 0, List.of(), List.of(survivor)),
+                        new BrokerInspection(id(2), 0, List.of(), List.of())));
         return planner.cuts(planner.lostGroups());
     }
 
@@ -190,8 +188,8 @@ class RecoveryPlannerTest {
         var planner = new RecoveryPlanner(
                 imageWithTopic(GroupTopic.NAME),
                 List.of(
-                        new BrokerInspection(id(1), 7, true, List.of(), List.of(coordinator)),
-                        new BrokerInspection(id(2), 0, true, List.of(), List.of())));
+                        new BrokerInspection(id(1), 7, List.of(), List.of(coordinator)),
+                        new BrokerInspection(id(2), 0, List.of(), List.of())));
         assertTrue(planner.haveCoordinatorsApplied(7));
         assertFalse(planner.haveCoordinatorsApplied(8));
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ProtocolVersionsTest {
     @ParameterizedTest
-    @CsvSource({"2, 0, 2", "1, 2, 2", "2, 9, 3", "3, 4, 3", "1, 0, -1", "4, 5, -1"})
+    @CsvSource({"2, 2, 2", "1, 2, 2", "2, 9, 3", "3, 4, 3", "1, 1, -1", "4, 5, -1"})
     void highestCommonVersionIsChosen(int min, int max, int expected) {
         PeerHello hello = PeerHello.newBuilder()
                 .setProtocolVersion(min)

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.controller.StoredImage;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -242,13 +243,14 @@ class StateSnapshotsTest {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
         MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(95)), 30);
         SnapshotFiles files = TestState.snapshots();
-        GroupSnapshots receiver = snapshots(new StoredImage(new MemoryStateStore(), files, SELF));
+        GroupSnapshots receiver =
+                snapshots(new StoredImage(new MemoryStateStore(), files, SELF, FeatureRange.SUPPORTED));
         for (SnapshotChunk chunk : chunks(snapshots(sender), image.version(), 100)) {
             receiver.stage(chunk);
         }
         receiver.install(at(image.version()));
 
-        StoredImage rebuilt = new StoredImage(new MemoryStateStore(), files, SELF);
+        StoredImage rebuilt = new StoredImage(new MemoryStateStore(), files, SELF, FeatureRange.SUPPORTED);
         assertEquals(image, rebuilt.load());
         assertEquals(placedHere(image), rebuilt.tasks().keySet());
         assertFalse(rebuilt.tasks().containsValue(ReplicaTask.DELETE));
