@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
  * non-blocking.
  */
 public final class Relay {
-
     /**
      * The receiving side, found with {@link java.util.ServiceLoader}. Its broker need not have a listener for the
      * protocol.

@@ -15,8 +15,8 @@ import io.grpc.stub.MetadataUtils;
  * Rejects calls from a node that rollback detection has not admitted. A copy of a data directory has the cluster id
  * and the incarnation of its original, and could otherwise register its own address or end transactions.
  *
- * <p>Calls that name no caller pass: Raft streams, probes and recovery verify their peers themselves, health reports
- * change nothing, and older versions send no header. Thread-safe.
+ * <p>Calls that name no caller pass: Raft streams, probes and recovery verify their peers themselves, and health
+ * reports change nothing. Thread-safe.
  */
 public final class CallerVerification implements ServerInterceptor {
     private static final long RETRY_MS = 100;

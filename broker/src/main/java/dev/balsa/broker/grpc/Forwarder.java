@@ -14,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
  * copy has {@code no_forward} set, so a request travels at most one hop. Thread-safe and non-blocking.
  */
 final class Forwarder {
-
     private final PeerCalls peers;
 
     Forwarder(PeerCalls peers) {

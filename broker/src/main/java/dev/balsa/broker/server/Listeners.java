@@ -106,6 +106,7 @@ final class Listeners {
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()));
         control.peers.handlers.addTo(builder, connections);
+        // The later interceptor runs first, so an unverified caller gets a retriable error even from another cluster.
         builder.intercept(control.peers.callers);
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);

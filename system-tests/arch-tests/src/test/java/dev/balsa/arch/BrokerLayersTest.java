@@ -23,11 +23,15 @@ class BrokerLayersTest {
     private static final String GRPC = "dev.balsa.broker.grpc..";
     private static final String PEER = "dev.balsa.broker.peer";
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
-    private static final String PROTOCOL = "dev.balsa.broker.peer.protocol..";
     private static final String SECURITY = "dev.balsa.broker.security";
     private static final String HTTP = "dev.balsa.broker.http";
     private static final String LISTENER = "dev.balsa.broker.http.listener";
     private static final String METRICS = "dev.balsa.broker.http.metrics";
+
+    /** The packages that may make and serve calls between brokers. */
+    private static final String[] PEER_CALLERS = packagesOf(
+                    List.of(List.of("api", "cluster", "queue", "tiering", "backup")))
+            .toArray(String[]::new);
 
     /** The top-level packages, from the highest layer to the lowest. */
     private static final List<List<String>> LAYERS = List.of(
@@ -35,10 +39,10 @@ class BrokerLayersTest {
             List.of("http"),
             List.of("grpc"),
             List.of("bootstrap"),
-            List.of("peer"),
             List.of("backup"),
             List.of("api"),
             List.of("cluster"),
+            List.of("peer"),
             List.of("partition", "coordinator", "controller"),
             List.of("replication"),
             List.of("metadata"),
@@ -79,12 +83,12 @@ class BrokerLayersTest {
         return layers.stream().flatMap(List::stream).map(name -> "dev.balsa.broker." + name + "..");
     }
 
-    /** These share a top-level package with code that serves requests, but only carry bytes or verify peers. */
+    /** These only carry bytes or verify peers. */
     @Test
-    void transportAndBootstrapKnowNoRequestsOrStateMachines() {
+    void peerAndBootstrapKnowNoRequestsOrStateMachines() {
         noClasses()
                 .that()
-                .resideInAnyPackage(TRANSPORT, "dev.balsa.broker.bootstrap")
+                .resideInAnyPackage(PEER, TRANSPORT, "dev.balsa.broker.bootstrap")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(packagesOf(List.of(List.of("api", "partition", "coordinator", "controller")))
@@ -93,14 +97,32 @@ class BrokerLayersTest {
     }
 
     @Test
-    void onlyTheEdgeTouchesGeneratedStubs() {
+    void onlyTheEdgeAndThePeerCallersTouchGeneratedStubs() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.BROKER)
                 .and()
-                .resideOutsideOfPackages(COMPOSITION_ROOT, GRPC, PEER, TRANSPORT)
+                .resideOutsideOfPackages(COMPOSITION_ROOT, GRPC, TRANSPORT)
+                .and()
+                .resideOutsideOfPackages(PEER_CALLERS)
                 .should()
                 .dependOnClassesThat(areGeneratedStubs())
+                .check(Product.CLASSES);
+    }
+
+    /**
+     * A stub or channel of their own would bypass the cluster check and the mapping of failures in {@code PeerCalls}.
+     * They only take the descriptors of methods from the generated classes.
+     */
+    @Test
+    void peerCallersOnlyNameMethods() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(PEER_CALLERS)
+                .should()
+                .dependOnClassesThat(JavaClass.Predicates.resideInAPackage("io.grpc..")
+                        .and(DescribedPredicate.not(JavaClass.Predicates.simpleName("MethodDescriptor")))
+                        .or(areGeneratedStubs().and(JavaClass.Predicates.NESTED_CLASSES)))
                 .check(Product.CLASSES);
     }
 
@@ -136,17 +158,17 @@ class BrokerLayersTest {
                 .check(Product.CLASSES);
     }
 
-    /** The messages of {@code balsa.v1} may serve as values. */
+    /** Protobuf messages may serve as values. {@link #peerCallersOnlyNameMethods} covers gRPC. */
     @Test
     void applicationLayerIsIndependentOfTransports() {
         noClasses()
                 .that()
                 .resideInAPackage(API)
                 .should()
-                .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(
-                                "io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
-                        .and(JavaClass.Predicates.resideOutsideOfPackages(MESSAGES, "com.google.protobuf"))
-                        .or(areGeneratedStubs()))
+                .dependOnClassesThat(
+                        JavaClass.Predicates.resideInAnyPackage("io.netty..", "com.google..", "dev.balsa.proto..")
+                                .and(JavaClass.Predicates.resideOutsideOfPackages(
+                                        MESSAGES, "dev.balsa.proto.internal.v1", "com.google.protobuf")))
                 .check(Product.CLASSES);
     }
 
@@ -177,7 +199,7 @@ class BrokerLayersTest {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAnyPackage(
                         Product.BROKER, "dev.balsa.raft..", "dev.balsa.log..")
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        API, GRPC, PEER, PROTOCOL, SECURITY, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
+                        API, GRPC, PEER, SECURITY, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
                 .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
         noClasses()
                 .that()

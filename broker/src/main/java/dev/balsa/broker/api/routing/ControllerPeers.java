@@ -294,11 +294,9 @@ public final class ControllerPeers implements ControllerLink {
 
     private CompletableFuture<CreateInternalTopicResponse> onCreateInternalTopic(
             PeerHandlers.Call call, CreateInternalTopicRequest request) {
-        return submit(
-                        call,
-                        new CreateInternalTopic(
-                                request.getName(), request.getPartitions(), request.getReplicationFactor()))
-                .thenApply(reply -> CreateInternalTopicResponse.getDefaultInstance());
+        var create =
+                new CreateInternalTopic(request.getName(), request.getPartitions(), request.getReplicationFactor());
+        return submit(call, create).thenApply(reply -> CreateInternalTopicResponse.getDefaultInstance());
     }
 
     private CompletableFuture<AutoCreateTopicResponse> onAutoCreateTopic(
@@ -319,7 +317,6 @@ public final class ControllerPeers implements ControllerLink {
 
     private CompletableFuture<ReadMetadataVersionResponse> onReadMetadataVersion(
             PeerHandlers.Call call, ReadMetadataVersionRequest request) {
-
         return local.controller()
                 .read(local.clock().nanos() + call.timeoutNanos())
                 .thenApply(image -> ReadMetadataVersionResponse.newBuilder()
@@ -342,7 +339,6 @@ public final class ControllerPeers implements ControllerLink {
     }
 
     private static BrokerRegistration registration(RegisterBrokerRequest request) throws FailureException {
-
         try {
             if (request.getBrokerId() < 0 || request.getRack().length() > MAX_RACK_LENGTH) {
                 throw new IllegalArgumentException("the broker id is negative or the rack name is too long");

@@ -108,7 +108,6 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
     }
 
     CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories) {
-
         FenceRequest request = FenceRequest.newBuilder()
                 .setRecipient(RecoveryMessages.encode(recipient))
                 .addAllDirectories(RecoveryMessages.encode(directories))
@@ -117,7 +116,6 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
     }
 
     CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> groups) {
-
         TruncateStatesRequest request = TruncateStatesRequest.newBuilder()
                 .setRecipient(RecoveryMessages.encode(recipient))
                 .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
@@ -126,7 +124,6 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
     }
 
     CompletableFuture<?> force(ReplicaId recipient, List<RecoveryStep.Force> groups) {
-
         ForceQuorumsRequest request = ForceQuorumsRequest.newBuilder()
                 .setRecipient(RecoveryMessages.encode(recipient))
                 .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())

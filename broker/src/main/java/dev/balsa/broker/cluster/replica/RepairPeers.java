@@ -75,7 +75,6 @@ public record RepairPeers(PeerCalls peers) {
     }
 
     private static ReadEntriesResponse read(LogDirectories store, ReadEntriesRequest request) throws IOException {
-
         PartitionLog log = store.log(new RaftGroupId(request.getGroupId()));
         long from = request.getFromIndex();
         if (log == null || from < 1 || from > request.getToIndex()) {

@@ -46,7 +46,6 @@ import org.jspecify.annotations.Nullable;
  * may hold an error. The caller authorizes the request. Thread-safe and non-blocking.
  */
 public final class QueuePartitions {
-
     private final MetadataSource metadata;
     private final PartitionRouter router;
     private final ScheduledExecutorService timer;
