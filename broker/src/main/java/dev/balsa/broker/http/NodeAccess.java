@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.metric.Samples;
 import org.jspecify.annotations.Nullable;
 
 /** Gives HTTP handlers access to the node. Thread-safe; no method waits for an event loop or a disk. */

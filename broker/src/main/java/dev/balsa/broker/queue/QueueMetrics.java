@@ -1,8 +1,8 @@
 package dev.balsa.broker.queue;
 
-import dev.balsa.broker.http.metrics.Metric;
-import dev.balsa.broker.http.metrics.MetricSource;
-import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueuesImage;

@@ -8,7 +8,7 @@ import dev.balsa.broker.http.metrics.ActivitySampler;
 import dev.balsa.broker.http.metrics.ClientMetrics;
 import dev.balsa.broker.http.metrics.ClusterMetrics;
 import dev.balsa.broker.http.metrics.GroupMetrics;
-import dev.balsa.broker.http.metrics.MetricSource;
+import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.http.metrics.StorageMetrics;

@@ -2,7 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
-import dev.balsa.broker.http.metrics.MetricSource;
+import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.limit.LimitSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -7,7 +7,7 @@ import dev.balsa.broker.http.HttpListener;
 import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;

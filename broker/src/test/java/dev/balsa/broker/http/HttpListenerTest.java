@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.testing.HangGuard;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package dev.balsa.broker.queue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.http.metrics.Metric;
-import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;

@@ -8,7 +8,7 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.KafkaOption;
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.http.metrics.Metric;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;

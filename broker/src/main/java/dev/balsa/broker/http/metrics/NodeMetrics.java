@@ -1,5 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
+import dev.balsa.broker.metric.Metric;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmBufferPoolMetrics;
 import io.prometheus.metrics.instrumentation.jvm.JvmGarbageCollectorMetrics;

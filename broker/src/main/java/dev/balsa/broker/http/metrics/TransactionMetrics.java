@@ -1,5 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;

@@ -1,4 +1,4 @@
-package dev.balsa.broker.http.metrics;
+package dev.balsa.broker.metric;
 
 import dev.balsa.log.SyncTimes;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;

@@ -1,4 +1,4 @@
-package dev.balsa.broker.http.metrics;
+package dev.balsa.broker.metric;
 
 import java.util.List;
 import java.util.Locale;
