@@ -1,10 +1,10 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metadata.BackupSchedule;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.tiering.TieringHealth;
 
 /** Reports the backups, and the corruption that the scrub or the reads of tiered records have found. */

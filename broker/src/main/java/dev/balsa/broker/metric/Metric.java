@@ -199,11 +199,11 @@ public enum Metric {
     }
 
     /** The name without the suffix that the Prometheus client adds. */
-    String baseName() {
+    public String baseName() {
         return "balsa_" + name().toLowerCase(Locale.ROOT);
     }
 
-    String[] labelNames() {
+    public String[] labelNames() {
         return labels.toArray(String[]::new);
     }
 }

@@ -1,19 +1,6 @@
 package dev.balsa.broker.metric;
 
 import dev.balsa.log.SyncTimes;
-import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot;
-import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.DataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.InfoSnapshot;
-import io.prometheus.metrics.model.snapshots.InfoSnapshot.InfoDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
-import io.prometheus.metrics.model.snapshots.MetricMetadata;
-import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -22,82 +9,59 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.DoubleStream;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
-/** The values of Balsa's metrics at one moment, readable without Prometheus types. Not thread-safe. */
+/** The values of Balsa's metrics at one moment. Not thread-safe. */
 public final class Samples {
-    static final double NANOS_PER_SECOND = 1e9;
+    public static final double NANOS_PER_SECOND = 1e9;
 
     /**
      * One time series.
      *
      * @param value of a histogram, the sum of its observations
-     * @param count the observations of a histogram; 0 for other types
+     * @param buckets of a histogram, the number of observations by upper bound, not cumulative; otherwise empty
      */
-    public record Sample(Map<String, String> labels, double value, long count) {}
+    public record Sample(Map<String, String> labels, double value, SortedMap<Double, Long> buckets) {}
 
-    private final Map<Metric, List<DataPointSnapshot>> points = new EnumMap<>(Metric.class);
+    private final Map<Metric, List<Sample>> series = new EnumMap<>(Metric.class);
 
     /** Returns a metric's time series, of which there may be none. */
     public List<Sample> get(Metric metric) {
-        return points.getOrDefault(metric, List.of()).stream()
-                .map(Samples::plain)
-                .toList();
-    }
-
-    private static Sample plain(DataPointSnapshot point) {
-        Map<String, String> labels = new HashMap<>();
-        point.getLabels().forEach(label -> labels.put(label.getName(), label.getValue()));
-        return switch (point) {
-            case CounterDataPointSnapshot counter -> new Sample(labels, counter.getValue(), 0);
-            case GaugeDataPointSnapshot gauge -> new Sample(labels, gauge.getValue(), 0);
-            case HistogramDataPointSnapshot histogram -> new Sample(labels, histogram.getSum(), histogram.getCount());
-            default -> new Sample(labels, 1, 0);
-        };
+        return List.copyOf(series.getOrDefault(metric, List.of()));
     }
 
     /** Returns the label value for an enum constant. */
-    static String label(Enum<?> value) {
+    public static String label(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
     /** Adds one time series, with a value for each of the metric's labels. */
     public void add(Metric metric, double value, String... labelValues) {
-        Labels labels = Labels.of(metric.labelNames(), labelValues);
-        pointsOf(metric)
-                .add(
-                        switch (metric.type()) {
-                            case COUNTER -> new CounterDataPointSnapshot(value, labels, null, 0);
-                            case GAUGE -> new GaugeDataPointSnapshot(value, labels, null);
-                            case INFO -> new InfoDataPointSnapshot(labels);
-                            case HISTOGRAM -> throw new IllegalArgumentException(metric + " needs buckets");
-                        });
+        add(metric, new Sample(labels(metric, labelValues), value, Collections.emptySortedMap()));
     }
 
-    void add(Metric metric, SyncTimes times, String... labelValues) {
-        double[] bounds = DoubleStream.concat(
-                        times.boundsNanos().stream().mapToDouble(nanos -> nanos / NANOS_PER_SECOND),
-                        DoubleStream.of(Double.POSITIVE_INFINITY))
-                .toArray();
-        long[] counts = times.counts().stream().mapToLong(Long::longValue).toArray();
-        pointsOf(metric)
-                .add(HistogramDataPointSnapshot.builder()
-                        .classicHistogramBuckets(ClassicHistogramBuckets.of(bounds, counts))
-                        .sum(times.totalNanos() / NANOS_PER_SECOND)
-                        .labels(Labels.of(metric.labelNames(), labelValues))
-                        .build());
+    public void add(Metric metric, SyncTimes times, String... labelValues) {
+        SortedMap<Double, Long> buckets = new TreeMap<>();
+        List<Long> bounds = times.boundsNanos();
+        for (int i = 0; i <= bounds.size(); i++) {
+            buckets.put(
+                    i < bounds.size() ? bounds.get(i) / NANOS_PER_SECOND : Double.POSITIVE_INFINITY,
+                    times.counts().get(i));
+        }
+        add(metric, new Sample(labels(metric, labelValues), times.totalNanos() / NANOS_PER_SECOND, buckets));
+    }
+
+    public void add(Metric metric, Sample sample) {
+        series.computeIfAbsent(metric, _ -> new ArrayList<>()).add(sample);
     }
 
     public void addAll(Samples other) {
-        other.points.forEach((metric, series) -> pointsOf(metric).addAll(series));
-    }
-
-    void addAll(Metric metric, MetricSnapshot snapshot) {
-        pointsOf(metric).addAll(snapshot.getDataPoints());
+        other.series.forEach((metric, samples) -> samples.forEach(sample -> add(metric, sample)));
     }
 
     /** Adds a series for each of the largest values, and one with the sum of the others. */
-    void addLargest(Metric metric, Map<List<String>, Long> valuesByLabels, int limit) {
+    public void addLargest(Metric metric, Map<List<String>, Long> valuesByLabels, int limit) {
         List<Map.Entry<List<String>, Long>> entries = new ArrayList<>(valuesByLabels.entrySet());
         entries.sort(Map.Entry.<List<String>, Long>comparingByValue().reversed());
         // A topic or group may have the name of the sum, and two series with the same labels fail the scrape.
@@ -115,25 +79,14 @@ public final class Samples {
         }
     }
 
-    List<MetricSnapshot> snapshots() {
-        return points.keySet().stream().map(this::snapshot).toList();
-    }
-
-    private MetricSnapshot snapshot(Metric metric) {
-        MetricMetadata metadata = new MetricMetadata(metric.baseName(), metric.help());
-        return switch (metric.type()) {
-            case COUNTER -> new CounterSnapshot(metadata, pointsOf(metric, CounterDataPointSnapshot.class));
-            case GAUGE -> new GaugeSnapshot(metadata, pointsOf(metric, GaugeDataPointSnapshot.class));
-            case HISTOGRAM -> new HistogramSnapshot(metadata, pointsOf(metric, HistogramDataPointSnapshot.class));
-            case INFO -> new InfoSnapshot(metadata, pointsOf(metric, InfoDataPointSnapshot.class));
-        };
-    }
-
-    private <T> List<T> pointsOf(Metric metric, Class<T> type) {
-        return pointsOf(metric).stream().map(type::cast).toList();
-    }
-
-    private List<DataPointSnapshot> pointsOf(Metric metric) {
-        return points.computeIfAbsent(metric, _ -> new ArrayList<>());
+    private static Map<String, String> labels(Metric metric, String... values) {
+        if (values.length != metric.labels().size()) {
+            throw new IllegalArgumentException(metric + " has the labels " + metric.labels());
+        }
+        Map<String, String> labels = new HashMap<>();
+        for (int i = 0; i < values.length; i++) {
+            labels.put(metric.labels().get(i), values[i]);
+        }
+        return labels;
     }
 }

@@ -1,12 +1,12 @@
 package dev.balsa.broker.queue;
 
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueuesImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,8 +2,8 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
-import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.limit.LimitSource;
+import dev.balsa.broker.metric.MetricSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 

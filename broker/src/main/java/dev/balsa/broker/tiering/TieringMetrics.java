@@ -1,9 +1,9 @@
 package dev.balsa.broker.tiering;
 
+import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import java.util.List;

@@ -2,13 +2,13 @@ package dev.balsa.broker.queue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.List;
 import java.util.Map;

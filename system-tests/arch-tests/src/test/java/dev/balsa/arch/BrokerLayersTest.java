@@ -47,7 +47,7 @@ class BrokerLayersTest {
             List.of("replication"),
             List.of("metadata"),
             List.of("security"),
-            List.of("limit", "objectstore"),
+            List.of("limit", "metric", "objectstore"),
             List.of("config", "coverage", "error", "fault"));
 
     @Test

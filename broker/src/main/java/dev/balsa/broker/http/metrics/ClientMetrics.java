@@ -1,10 +1,10 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import java.util.function.IntSupplier;
 
 /** Reports the resources that clients hold. */

@@ -1,11 +1,11 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.TransportCounters;
 import dev.balsa.raft.runtime.ElectionCounts;

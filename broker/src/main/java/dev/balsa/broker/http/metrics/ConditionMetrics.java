@@ -1,10 +1,10 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.cluster.health.BrokerConditions;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 

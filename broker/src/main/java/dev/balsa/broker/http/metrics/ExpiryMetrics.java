@@ -1,9 +1,9 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.cluster.health.RetentionHealth;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.broker.cluster.health.RetentionHealth;
 import dev.balsa.broker.replication.time.MajorityClock;
 
 /** Reports the evidence that retention and expiry depend on: the clocks and the topic options. */

@@ -1,9 +1,9 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.cluster.replica.HaltRecovery;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.broker.cluster.replica.HaltRecovery;
 
 /** Counts the halts and rebuilds of this broker's replicas. */
 public record HaltMetrics(HaltRecovery recovery) implements MetricSource {

@@ -1,8 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmBufferPoolMetrics;
 import io.prometheus.metrics.instrumentation.jvm.JvmGarbageCollectorMetrics;
@@ -48,7 +48,11 @@ public final class NodeMetrics {
 
     /** Writes all metrics in the Prometheus text format. */
     public void write(OutputStream out) throws IOException {
-        List<MetricSnapshot> snapshots = new ArrayList<>(collect().snapshots());
+        List<MetricSnapshot> snapshots = new ArrayList<>();
+        Samples samples = collect();
+        for (Metric metric : Metric.values()) {
+            snapshots.add(PrometheusSamples.snapshot(metric, samples.get(metric)));
+        }
         jvm().scrape().forEach(snapshots::add);
         PrometheusTextFormatWriter.create().write(out, new MetricSnapshots(snapshots));
     }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.cluster.health.ObjectStoreHealth;
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
-import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.objectstore.ObjectStoreStats;
 
 /** Reports this broker's use of the object store. */

@@ -1,14 +1,14 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.admin.ActivitySample;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
@@ -114,11 +114,11 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         if (otherTopics.producedBytes.sum() + otherTopics.fetchedBytes.sum() > 0) {
             collect(samples, Metric.OTHER, otherTopics);
         }
-        samples.addAll(Metric.REQUESTS, requests.collect());
-        samples.addAll(Metric.REQUEST_DURATION_SECONDS, requestDurations.collect());
-        samples.addAll(Metric.PRODUCE_DURATION_SECONDS, produceDurations.collect());
-        samples.addAll(Metric.PRODUCE_ERRORS, produceErrors.collect());
-        samples.addAll(Metric.FETCH_ERRORS, fetchErrors.collect());
+        PrometheusSamples.add(samples, Metric.REQUESTS, requests.collect());
+        PrometheusSamples.add(samples, Metric.REQUEST_DURATION_SECONDS, requestDurations.collect());
+        PrometheusSamples.add(samples, Metric.PRODUCE_DURATION_SECONDS, produceDurations.collect());
+        PrometheusSamples.add(samples, Metric.PRODUCE_ERRORS, produceErrors.collect());
+        PrometheusSamples.add(samples, Metric.FETCH_ERRORS, fetchErrors.collect());
     }
 
     Map<String, ActivitySample.Counters> counters() {

@@ -1,11 +1,11 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.MetricSource;
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.MetricSource;
+import dev.balsa.broker.metric.Samples;
 import java.time.InstantSource;
 
 /** Reports the transactions that this broker coordinates. */

@@ -1,8 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
+import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.metric.Samples;
-import dev.balsa.broker.metric.Metric;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.partition.produce.Acks;
 import java.util.HashSet;
 import java.util.List;
