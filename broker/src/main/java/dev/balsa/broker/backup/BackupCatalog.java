@@ -145,7 +145,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
             var topic = DescribeBackupResponse.Topic.newBuilder()
                     .setName(definition.getName())
                     .setReplicationFactor(definition.getReplicationFactor());
-            definition.getConfigsList().forEach(option -> topic.putConfigs(option.getKey(), option.getValue()));
+            topic.putAllConfigs(definition.getConfigsMap());
             stored.getOrDefault(definition.getName(), TopicBackup.getDefaultInstance())
                     .getPartitionsList()
                     .forEach(partition -> topic.addPartitionsBuilder()

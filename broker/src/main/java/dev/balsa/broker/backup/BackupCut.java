@@ -7,7 +7,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -172,7 +172,7 @@ final class BackupCut {
         }
         if (omitted.add(partition.topic())) {
             image = new ImageBuilder(image)
-                    .apply(new MetadataRecord.TopicDeleted(partition.topicId()))
+                    .apply(MetadataRecords.topicDeleted(partition.topicId()))
                     .image();
         }
         return true;

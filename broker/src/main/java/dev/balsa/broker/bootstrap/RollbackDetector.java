@@ -2,6 +2,7 @@ package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.bootstrap.BranchChecker.Verdict;
 import dev.balsa.broker.bootstrap.ProbeSchedule.Detail;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.broker.peer.transport.PeerAdmission;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -291,7 +291,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
 
     @Override
     public boolean admits(PeerHello hello) {
-        if (store.fenced().containsKey(new UUID(hello.getIncarnationHigh(), hello.getIncarnationLow()).toString())) {
+        if (store.fenced().containsKey(Ids.uuid(hello.getIncarnation()).toString())) {
             return false;
         }
 

@@ -6,10 +6,10 @@ import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataSize;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -53,9 +53,11 @@ final class CapacityCheck {
         Map<Integer, Integer> added = new TreeMap<>();
         int partitions = image.partitions().size();
         for (MetadataRecord record : records) {
-            if (record instanceof MetadataRecord.PartitionCreated created) {
+            if (record.hasPartitionCreated()) {
                 partitions++;
-                created.partition().replicas().forEach(replica -> added.merge(replica.brokerId(), 1, Integer::sum));
+                record.getPartitionCreated()
+                        .getReplicasList()
+                        .forEach(replica -> added.merge(replica.getBrokerId(), 1, Integer::sum));
             }
         }
         for (int id : image.brokers().keySet()) {

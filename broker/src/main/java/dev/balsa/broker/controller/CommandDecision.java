@@ -1,6 +1,6 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 
 /** The records to append for a command, possibly none, and the result to return once they commit. */

@@ -20,18 +20,13 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -124,7 +119,7 @@ final class CommandEvaluator {
             case ControllerCommand.ClaimStore(StoreClaim claim) ->
                 new CommandDecision(
                         claim.sequence() > image.storeClaim().sequence()
-                                ? List.of(new MetadataRecord.StoreClaimed(claim))
+                                ? List.of(MetadataRecords.storeClaimed(claim))
                                 : List.of(),
                         new CommandResult.ClusterChanged());
             case ControllerCommand.CreateQueue create -> QueueControl.create(image, create, topicIds, live);
@@ -144,9 +139,9 @@ final class CommandEvaluator {
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.CutPartitions cut ->
                 new CommandDecision(
-                        cut.cuts().stream()
-                                .filter(one -> one.isMissingFrom(image))
-                                .map(MetadataRecord.class::cast)
+                        cut.cuts().entrySet().stream()
+                                .filter(one -> image.lacksCut(one.getKey(), one.getValue()))
+                                .map(one -> MetadataRecords.partitionCut(one.getKey(), one.getValue()))
                                 .toList(),
                         new CommandResult.ClusterChanged());
             case ControllerCommand.ChangeMembership change -> {
@@ -171,14 +166,16 @@ final class CommandEvaluator {
         }
         BackupState state = command.change().apply(image);
         if (!state.equals(image.backups())) {
-            records.add(new MetadataRecord.BackupsChanged(state));
+            records.add(MetadataRecords.backupsChanged(state));
         }
         return new CommandDecision(records, new CommandResult.ClusterChanged());
     }
 
     private static CommandDecision fence(MetadataImage image, List<ReplicaId> directories) {
         return new CommandDecision(
-                image.fenced().containsAll(directories) ? List.of() : List.of(new DirectoriesFenced(directories)),
+                image.fenced().containsAll(directories)
+                        ? List.of()
+                        : List.of(MetadataRecords.directoriesFenced(directories)),
                 new CommandResult.ClusterChanged());
     }
 
@@ -217,7 +214,7 @@ final class CommandEvaluator {
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(requested));
+        records.add(MetadataRecords.brokerRegistered(requested));
         records.addAll(growth);
         return new CommandDecision(records, new CommandResult.BrokerRegistered());
     }
@@ -275,7 +272,7 @@ final class CommandEvaluator {
 
         ConfigControl.checkMinInSync(configs, replicationFactor);
         ConfigControl.checkLengths(configs, partitions);
-        TopicCreated created = new TopicCreated(name, topicIds.get(), replicationFactor, configs);
+        MetadataRecord created = MetadataRecords.topicCreated(name, topicIds.get(), replicationFactor, configs);
         List<MetadataRecord> records = new ArrayList<>(List.of(created));
         records.addAll(placePartitions(image, topicAfter(image, records, name), partitions, assignments));
         TopicImage topic = topicAfter(image, records, name);
@@ -304,7 +301,7 @@ final class CommandEvaluator {
 
     private CommandDecision deleteTopic(MetadataImage image, String name) throws FailureException {
         TopicImage topic = requireUserTopic(image, name);
-        return new CommandDecision(List.of(new TopicDeleted(topic.id())), new CommandResult.TopicDeleted());
+        return new CommandDecision(List.of(MetadataRecords.topicDeleted(topic.id())), new CommandResult.TopicDeleted());
     }
 
     private CommandDecision allocateProducerIds(MetadataImage image, int brokerId) throws FailureException {
@@ -314,7 +311,8 @@ final class CommandEvaluator {
         long first = image.nextProducerId();
         int count = settings.producerIdBlock();
         return new CommandDecision(
-                List.of(new ProducerIdsAllocated(first, count, brokerId)), new CommandResult.ProducerIds(first, count));
+                List.of(MetadataRecords.producerIdsAllocated(first, count, brokerId)),
+                new CommandResult.ProducerIds(first, count));
     }
 
     static TopicImage requireUserTopic(MetadataImage image, String name) throws FailureException {
@@ -406,7 +404,7 @@ final class CommandEvaluator {
                     placement.next(topic.replicationFactor() - brokers.down().size()));
             replicas.addAll(brokers.down());
             PartitionImage placed = new PartitionImage(partition, new RaftGroupId(groupId++), replicas);
-            records.add(new PartitionCreated(topic.id(), placed));
+            records.add(MetadataRecords.partitionCreated(topic.id(), placed));
         }
         return records;
     }

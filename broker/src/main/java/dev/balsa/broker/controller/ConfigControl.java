@@ -8,7 +8,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
@@ -17,6 +17,7 @@ import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.config.Suggestion;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -67,7 +68,7 @@ final class ConfigControl {
         if (before.isEmpty() && !after.isEmpty()) {
             checkNewScope(image, scope);
         }
-        records.add(new MetadataRecord.ConfigsChanged(scope, after));
+        records.add(MetadataRecords.configsChanged(scope, after));
         return new CommandDecision(
                 request.validateOnly() || after.equals(before) ? List.of() : records,
                 new CommandResult.ClusterChanged());
@@ -91,7 +92,7 @@ final class ConfigControl {
             }
         }
         return new CommandDecision(
-                writes ? List.of(new MetadataRecord.TopicConfigured(topic.id(), after)) : List.of(),
+                writes ? List.of(MetadataRecords.topicConfigured(topic.id(), after)) : List.of(),
                 new CommandResult.TopicChanged(topic.withConfigs(after), List.of()));
     }
 

@@ -5,14 +5,17 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.DeadLetterOwner;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -163,9 +166,9 @@ public sealed interface ControllerCommand {
     }
 
     /** Records where a recovery continues partitions. Skips those that are deleted or already have the cut. */
-    record CutPartitions(List<MetadataRecord.PartitionCut> cuts) implements ControllerCommand {
+    record CutPartitions(SortedMap<RaftGroupId, LogCut> cuts) implements ControllerCommand {
         public CutPartitions {
-            cuts = List.copyOf(cuts);
+            cuts = Collections.unmodifiableSortedMap(new TreeMap<>(cuts));
         }
     }
 

@@ -5,12 +5,13 @@ import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -69,14 +70,13 @@ final class DeadLetterTopics {
         }
         return topic.configs().containsKey(MARK)
                 ? List.of()
-                : List.of(new MetadataRecord.TopicConfigured(topic.id(), marked(topic.configs())));
+                : List.of(MetadataRecords.topicConfigured(topic.id(), marked(topic.configs())));
     }
 
     /** Checks the options of a new or changed topic, and returns them with the mark if a group names the topic. */
     static SortedMap<String, String> protect(MetadataImage image, String topic, SortedMap<String, String> configs)
             throws FailureException {
-        if (image.dynamicConfigs().values().stream()
-                .noneMatch(options -> topic.equals(options.configs().get(OPTION)))) {
+        if (image.dynamicConfigs().values().stream().noneMatch(options -> topic.equals(options.get(OPTION)))) {
             return configs;
         }
         boolean compacts =

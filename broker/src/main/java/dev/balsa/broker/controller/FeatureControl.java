@@ -5,9 +5,9 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 
 /** Keeps the feature level within the range that every broker supports. */
@@ -31,7 +31,7 @@ final class FeatureControl {
             throw invalid("the cluster is at feature level " + level + ", but broker " + broker.id() + " supports "
                     + broker.features() + "; run the same version of Balsa as on the other brokers");
         }
-        return level == image.featureLevel() ? List.of() : List.of(new FeatureLevelRaised(level));
+        return level == image.featureLevel() ? List.of() : List.of(MetadataRecords.featureLevelRaised(level));
     }
 
     /** @param supported the controller's own range */
@@ -54,7 +54,7 @@ final class FeatureControl {
                     + "; restart them with the new version first");
         }
         return new CommandDecision(
-                level == image.featureLevel() ? List.of() : List.of(new FeatureLevelRaised(level)),
+                level == image.featureLevel() ? List.of() : List.of(MetadataRecords.featureLevelRaised(level)),
                 new CommandResult.ClusterChanged());
     }
 

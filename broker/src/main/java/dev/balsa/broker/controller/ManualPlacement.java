@@ -4,10 +4,11 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ final class ManualPlacement {
                         + topic.replicationFactor() + ", like the other partitions");
             }
             var group = new RaftGroupId(image.nextGroupId() + records.size());
-            records.add(new MetadataRecord.PartitionCreated(
+            records.add(MetadataRecords.partitionCreated(
                     topic.id(), new PartitionImage(partition, group, replicas(image, live, brokers))));
         }
         return records;

@@ -6,13 +6,14 @@ import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -77,7 +78,7 @@ final class MembershipControl {
             case MembershipRequest.CancelMoves() -> cancel();
         };
         if (!changed.equals(goals)) {
-            records.add(new MetadataRecord.MembershipChanged(changed));
+            records.add(MetadataRecords.membershipChanged(changed));
         }
         MetadataImage after = new ImageBuilder(image).applyAll(records).image();
         if (addsReplicas(command.request())) {
@@ -250,7 +251,7 @@ final class MembershipControl {
                             + "; start more brokers or use a lower replication factor");
         }
         requireLeaders(partition -> partition.topic().equals(name));
-        records.add(new MetadataRecord.ReplicationFactorChanged(topic.id(), factor));
+        records.add(MetadataRecords.replicationFactorChanged(topic.id(), factor));
         Map<UUID, Integer> resizing = new TreeMap<>(goals.resizing());
         resizing.put(topic.id(), factor);
         return (TopicName.isInternal(name) ? goals.withFixedSize(topic.id()) : goals).withResizing(resizing);
@@ -265,7 +266,7 @@ final class MembershipControl {
                         .mapToInt(partition -> partition.replicas().size())
                         .min()
                         .orElseThrow();
-                records.add(new MetadataRecord.ReplicationFactorChanged(id, smallest));
+                records.add(MetadataRecords.replicationFactorChanged(id, smallest));
             }
         }
         return goals.withRebalancing(false).withResizing(Map.of());
@@ -280,7 +281,7 @@ final class MembershipControl {
             if (selected.test(partition)
                     && !partition.target().equals(origin)
                     && origin.stream().noneMatch(changed::isDecommissioning)) {
-                records.add(new MetadataRecord.ReassignmentStarted(partition.group(), origin));
+                records.add(MetadataRecords.reassignmentStarted(partition.group(), origin));
                 if (partition.target().size() != origin.size()) {
                     resized.add(move.topic());
                 }

@@ -13,13 +13,13 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.membership.Configuration;
@@ -186,8 +186,11 @@ public final class MetadataGroup implements Controller {
             try {
                 List<MetadataRecord> records = MetadataRecordBatch.decode(payload);
                 for (MetadataRecord record : records) {
-                    if (record instanceof MetadataRecord.FeatureLevelRaised raised) {
-                        dependencies.settings().featureLevels().checkReadable(raised.level());
+                    if (record.hasFeatureLevelRaised()) {
+                        dependencies
+                                .settings()
+                                .featureLevels()
+                                .checkReadable(record.getFeatureLevelRaised().getLevel());
                     }
                 }
                 return new Batch<>(records, 0);

@@ -3,11 +3,12 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -62,7 +63,7 @@ final class MoveScheduler {
         if (!plan.isEmpty()) {
             return plan.entrySet().stream()
                     .limit(MAX_RECORDS)
-                    .<MetadataRecord>map(move -> new MetadataRecord.ReassignmentStarted(move.getKey(), move.getValue()))
+                    .map(move -> MetadataRecords.reassignmentStarted(move.getKey(), move.getValue()))
                     .toList();
         }
         boolean areAllAlive = conditions.hosts().stream().allMatch(live::isAlive);
@@ -75,7 +76,7 @@ final class MoveScheduler {
                     && !command.metadataMembers().contains(broker.id())
                     && !holdsReplicas(image, broker.id())) {
                 goals = goals.withDecommissioned(broker.replicaId());
-                records.add(new MetadataRecord.BrokerUnregistered(broker.id()));
+                records.add(MetadataRecords.brokerUnregistered(broker.id()));
             }
         }
         Map<UUID, Integer> resizing = new TreeMap<>(goals.resizing());
@@ -88,7 +89,7 @@ final class MoveScheduler {
             goals = goals.withThrottle(0);
         }
         if (!goals.equals(image.membership())) {
-            records.add(new MetadataRecord.MembershipChanged(goals));
+            records.add(MetadataRecords.membershipChanged(goals));
         }
         return records;
     }

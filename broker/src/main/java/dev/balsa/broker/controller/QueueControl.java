@@ -8,12 +8,13 @@ import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -59,7 +60,7 @@ final class QueueControl {
         boolean isRedrive = ShareOptions.get(image, request.group(), GroupOptions.DEAD_LETTER_TOPIC)
                 .equals(topic.name());
         var queue = new QueueImage(newId(image, ids), request.group(), topic.id(), request.startOffsets(), isRedrive);
-        return new CommandDecision(List.of(new MetadataRecord.QueueCreated(queue)), new CommandResult.QueuesChanged(1));
+        return new CommandDecision(List.of(MetadataRecords.queueCreated(queue)), new CommandResult.QueuesChanged(1));
     }
 
     private static long newId(MetadataImage image, Supplier<UUID> ids) {
@@ -74,7 +75,7 @@ final class QueueControl {
     static CommandDecision delete(MetadataImage image, List<Long> queueIds) {
         List<MetadataRecord> records = queueIds.stream()
                 .filter(id -> image.queues().get(id) != null)
-                .<MetadataRecord>map(MetadataRecord.QueueDeleted::new)
+                .map(MetadataRecords::queueDeleted)
                 .toList();
         return new CommandDecision(records, new CommandResult.QueuesChanged(records.size()));
     }

@@ -8,14 +8,13 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
-import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -74,7 +73,7 @@ final class ReassignmentControl {
             MetadataImage image, TopicImage topic, PartitionImage partition, List<Integer> brokers, Resizing resizing) {
         List<MetadataRecord> records = new ArrayList<>();
         if (!partition.brokers().equals(brokers)) {
-            records.add(new ReassignmentStarted(partition.group(), brokers));
+            records.add(MetadataRecords.reassignmentStarted(partition.group(), brokers));
         }
         MetadataImage after = new ImageBuilder(image).applyAll(records).image();
         if (resizing == Resizing.PERMANENT
@@ -93,7 +92,7 @@ final class ReassignmentControl {
                 && !TopicName.isInternal(name)
                 && !image.membership().resizing().containsKey(topic.id())
                 && topic.partitions().stream().allMatch(one -> one.brokers().size() == replicas);
-        return follows ? List.of(new MetadataRecord.ReplicationFactorChanged(topic.id(), replicas)) : List.of();
+        return follows ? List.of(MetadataRecords.replicationFactorChanged(topic.id(), replicas)) : List.of();
     }
 
     private static PartitionImage requirePartition(TopicImage topic, int partition) throws FailureException {
@@ -119,7 +118,8 @@ final class ReassignmentControl {
                     && brokers.size() < ControllerSettings.RECOMMENDED_REPLICATION_FACTOR
                     && !brokers.contains(broker.id())) {
                 brokers.add(broker.id());
-                records.add(new ReassignmentStarted(assignment.partition().group(), brokers));
+                records.add(MetadataRecords.reassignmentStarted(
+                        assignment.partition().group(), brokers));
             }
         }
         return records;
@@ -163,7 +163,7 @@ final class ReassignmentControl {
                 || isRecorded(assignment.partition(), report)) {
             return new CommandDecision(List.of(), result);
         }
-        return new CommandDecision(List.of(new ReplicasChanged(report.group(), report.replicas())), result);
+        return new CommandDecision(List.of(MetadataRecords.replicasChanged(report.group(), report.replicas())), result);
     }
 
     private static boolean isRecorded(PartitionImage partition, ReportReplicas report) {

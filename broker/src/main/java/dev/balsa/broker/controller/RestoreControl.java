@@ -4,13 +4,14 @@ import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.RestoreStep;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.raft.RaftGroupId;
@@ -70,15 +71,13 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             case RestoreRequest.ResetProducers(long next) ->
                 Stream.concat(
                                 deleteInternal(TopicName.TRANSACTIONS),
-                                Stream.of(new MetadataRecord.ProducerIdsAllocated(
+                                Stream.of(MetadataRecords.producerIdsAllocated(
                                         Math.max(next + SKIPPED_PRODUCER_IDS, image.nextProducerId()),
                                         /* count= */ 1,
                                         /* brokerId= */ -1)))
                         .toList();
             case RestoreRequest.ClaimObjects(UUID id) ->
-                image.tieredTopics().contains(id)
-                        ? List.of()
-                        : List.of(new MetadataRecord.TieredTopicChanged(id, false));
+                image.tieredTopics().contains(id) ? List.of() : List.of(MetadataRecords.tieredTopicChanged(id, false));
             case RestoreRequest.Finish() ->
                 image.backups().runningRestore().stream().flatMap(this::keep).toList();
             case RestoreRequest.RollBack() ->
@@ -95,7 +94,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
 
     private Stream<MetadataRecord> keep(StoredBackupJob job) {
         return Stream.concat(
-                forRestored(MetadataRecord.RestoreFinished::new), Stream.of(new RestoredSettings(image).forget(job)));
+                forRestored(MetadataRecords::restoreFinished), Stream.of(new RestoredSettings(image).forget(job)));
     }
 
     private Stream<MetadataRecord> rollBack(StoredBackupJob job) {
@@ -106,7 +105,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         boolean hasImported = job.getRestore().getTopic().isEmpty()
                 && job.getRestoreStepValue() >= RestoreStep.RESTORE_STEP_COORDINATORS_VALUE;
         return Stream.of(
-                        forRestored(MetadataRecord.TopicDeleted::new),
+                        forRestored(MetadataRecords::topicDeleted),
                         TopicName.INTERNAL.stream()
                                 .sorted()
                                 .filter(_ -> hasImported)
@@ -128,7 +127,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
      */
     private Stream<MetadataRecord> deleteInternal(String name) {
         TopicImage topic = image.topic(name);
-        return topic == null ? Stream.empty() : Stream.of(new MetadataRecord.TopicDeleted(topic.id()));
+        return topic == null ? Stream.empty() : Stream.of(MetadataRecords.topicDeleted(topic.id()));
     }
 
     private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
@@ -149,18 +148,18 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             CommandEvaluator.checkReplicationFactor(factor);
             List<ReplicaId> down = PlacementCandidates.select(image, live, unregistered, factor)
                     .down();
-            records.add(new MetadataRecord.TopicCreated(
-                    topic.name(), topic.id(), factor, configs(topic, factor, defaults)));
+            records.add(
+                    MetadataRecords.topicCreated(topic.name(), topic.id(), factor, configs(topic, factor, defaults)));
             for (int partition = 0; partition < partitions; partition++) {
                 List<ReplicaId> replicas = new ArrayList<>(placement.next(factor - down.size()));
                 replicas.addAll(down);
                 var placed = new PartitionImage(partition, new RaftGroupId(image.nextGroupId() + added++), replicas);
-                records.add(new MetadataRecord.PartitionCreated(
+                records.add(MetadataRecords.partitionCreated(
                         topic.id(), placed.withRestoreSource(topic.sources().get(partition))));
             }
             // In the same entry, since a leader drops the restored state of a queue that the metadata lacks.
             for (QueueImage queue : topic.queues()) {
-                records.add(new MetadataRecord.QueueCreated(new QueueImage(
+                records.add(MetadataRecords.queueCreated(new QueueImage(
                         queue.id(), queue.group(), topic.id(), queue.startOffsets(), queue.isRedrive())));
             }
         }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

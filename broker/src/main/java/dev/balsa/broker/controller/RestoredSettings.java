@@ -4,8 +4,7 @@ import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
@@ -13,12 +12,15 @@ import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.proto.internal.v1.ConfigsChanged;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -36,36 +38,36 @@ public record RestoredSettings(MetadataImage image) {
     public List<Long> missing(List<MetadataRecord> settings) {
         List<Long> hashes = new ArrayList<>();
         for (MetadataRecord setting : settings) {
-            if (setting instanceof MetadataRecord.ConfigsChanged options) {
-                missing(options).forEach((name, value) -> hashes.add(hash(options.scope(), name, value)));
-            } else if (setting instanceof MetadataRecord.SecurityChanged change && isMissing(change)) {
-                hashes.add(hash(change.entry()));
+            if (setting.hasConfigsChanged()) {
+                ConfigScope scope = ConfigScope.of(setting.getConfigsChanged());
+                missing(setting.getConfigsChanged()).forEach((name, value) -> hashes.add(hash(scope, name, value)));
             }
+            missingEntry(setting).ifPresent(entry -> hashes.add(hash(entry)));
         }
         return hashes;
     }
 
     Stream<MetadataRecord> add(MetadataRecord setting) {
-        if (setting instanceof MetadataRecord.ConfigsChanged options) {
-            NavigableMap<String, String> merged = missing(options);
-            merged.putAll(image.configs(options.scope()));
-            return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
+        if (setting.hasConfigsChanged()) {
+            ConfigScope scope = ConfigScope.of(setting.getConfigsChanged());
+            NavigableMap<String, String> merged = missing(setting.getConfigsChanged());
+            merged.putAll(image.configs(scope));
+            return Stream.of(MetadataRecords.configsChanged(scope, merged));
         }
-        return setting instanceof MetadataRecord.SecurityChanged change && isMissing(change)
-                ? Stream.of(setting)
-                : Stream.empty();
+        return missingEntry(setting).isPresent() ? Stream.of(setting) : Stream.empty();
     }
 
     /** With the original's schedule, a drill would add backups of old records to the store as the newest ones. */
-    private NavigableMap<String, String> missing(MetadataRecord.ConfigsChanged options) {
-        NavigableMap<String, String> missing = new TreeMap<>(options.configs());
+    private NavigableMap<String, String> missing(ConfigsChanged options) {
+        NavigableMap<String, String> missing = new TreeMap<>(options.getConfigsMap());
         DynamicOptions.OF_BACKUPS.forEach(missing::remove);
-        image.configs(options.scope()).keySet().forEach(missing::remove);
+        image.configs(ConfigScope.of(options)).keySet().forEach(missing::remove);
         return missing;
     }
 
-    private boolean isMissing(MetadataRecord.SecurityChanged change) {
-        return !image.security().entries().containsKey(change.entry().key());
+    private Optional<SecurityEntry> missingEntry(MetadataRecord setting) {
+        return MetadataRecords.securityEntry(setting)
+                .filter(entry -> !image.security().entries().containsKey(entry.key()));
     }
 
     /** Removes as many of the job's settings as fit into an entry, and forgets their hashes after the last. */
@@ -76,9 +78,9 @@ public record RestoredSettings(MetadataImage image) {
         Set<Long> added = Set.copyOf(job.getAddedSettingsList());
         List<MetadataRecord> records = new ArrayList<>(securityRemovals(added));
         image.dynamicConfigs().forEach((scope, options) -> {
-            NavigableMap<String, String> kept = new TreeMap<>(options.configs());
+            NavigableMap<String, String> kept = new TreeMap<>(options);
             if (kept.entrySet().removeIf(option -> added.contains(hash(scope, option.getKey(), option.getValue())))) {
-                records.add(new MetadataRecord.ConfigsChanged(scope, kept));
+                records.add(MetadataRecords.configsChanged(scope, kept));
             }
         });
         if (records.size() > MAX_REMOVALS) {
@@ -90,7 +92,7 @@ public record RestoredSettings(MetadataImage image) {
 
     /** Keeps the job's settings for good. */
     MetadataRecord forget(StoredBackupJob job) {
-        return new MetadataRecord.BackupsChanged(
+        return MetadataRecords.backupsChanged(
                 image.backups().withJob(job.toBuilder().clearAddedSettings().build()));
     }
 
@@ -101,7 +103,7 @@ public record RestoredSettings(MetadataImage image) {
                 // No ACL that allows something is left without those that limit it.
                 .sorted(Comparator.comparing(
                         entry -> entry instanceof Acl acl && acl.permission() == AclPermission.DENY))
-                .<MetadataRecord>map(entry -> new MetadataRecord.SecurityChanged(entry, true))
+                .map(entry -> MetadataRecords.securityChanged(entry, true))
                 .toList();
         SecurityImage after = new ImageBuilder(image).applyAll(removals).image().security();
         boolean wasBootstrapped =
@@ -121,14 +123,14 @@ public record RestoredSettings(MetadataImage image) {
     }
 
     private static long hash(ConfigScope scope, String name, String value) {
-        return hash(new MetadataRecord.ConfigsChanged(scope, new TreeMap<>(Map.of(name, value))));
+        return hash(MetadataRecords.configsChanged(scope, new TreeMap<>(Map.of(name, value))));
     }
 
     private static long hash(SecurityEntry entry) {
-        return hash(new MetadataRecord.SecurityChanged(entry, false));
+        return hash(MetadataRecords.securityChanged(entry, false));
     }
 
     private static long hash(MetadataRecord setting) {
-        return UUID.nameUUIDFromBytes(MetadataRecordCodec.encode(setting)).getLeastSignificantBits();
+        return UUID.nameUUIDFromBytes(setting.toByteArray()).getLeastSignificantBits();
     }
 }

@@ -6,8 +6,7 @@ import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
@@ -22,12 +21,14 @@ import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -53,7 +54,7 @@ final class SecurityControl {
 
     static CommandDecision decide(MetadataImage image, SecurityRequest request) throws FailureException {
         SecurityImage security = image.security();
-        List<SecurityChanged> changes = switch (request) {
+        List<MetadataRecord> changes = switch (request) {
             case SecurityRequest.CreateAcls(List<Acl> acls) -> createAcls(security, acls);
             case SecurityRequest.DeleteAcls(List<AclFilter> filters) -> deleteAcls(security, filters);
             case SecurityRequest.AlterUser alter -> alterUser(security, alter);
@@ -61,8 +62,10 @@ final class SecurityControl {
         };
         return new CommandDecision(
                 List.copyOf(changes),
-                new CommandResult.SecurityChanged(
-                        changes.stream().map(SecurityChanged::entry).toList()));
+                new CommandResult.SecurityChanged(changes.stream()
+                        .map(MetadataRecords::securityEntry)
+                        .flatMap(Optional::stream)
+                        .toList()));
     }
 
     /**
@@ -88,7 +91,7 @@ final class SecurityControl {
         return records;
     }
 
-    private static List<SecurityChanged> createAcls(SecurityImage security, List<Acl> acls) throws FailureException {
+    private static List<MetadataRecord> createAcls(SecurityImage security, List<Acl> acls) throws FailureException {
         checkCount("ACLs", acls.size());
         Set<Acl> missing = new LinkedHashSet<>();
         for (Acl acl : acls) {
@@ -101,10 +104,10 @@ final class SecurityControl {
         return missing.stream().map(SecurityControl::put).toList();
     }
 
-    private static List<SecurityChanged> deleteAcls(SecurityImage security, List<AclFilter> filters)
+    private static List<MetadataRecord> deleteAcls(SecurityImage security, List<AclFilter> filters)
             throws FailureException {
         checkCount("filters", filters.size());
-        List<SecurityChanged> removals = security.acls().stream()
+        List<MetadataRecord> removals = security.acls().stream()
                 .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
                 .map(SecurityControl::remove)
                 .toList();
@@ -115,7 +118,7 @@ final class SecurityControl {
         return removals;
     }
 
-    private static List<SecurityChanged> alterUser(SecurityImage security, SecurityRequest.AlterUser request)
+    private static List<MetadataRecord> alterUser(SecurityImage security, SecurityRequest.AlterUser request)
             throws FailureException {
         Names.checkUser(request.name());
         ScramUser before = security.user(request.name());
@@ -139,11 +142,11 @@ final class SecurityControl {
                     .toException();
         }
         request.set().forEach(credential -> credentials.put(credential.mechanism(), credential));
-        return List.of(new SecurityChanged(
+        return List.of(MetadataRecords.securityChanged(
                 new ScramUser(request.name(), List.copyOf(credentials.values())), credentials.isEmpty()));
     }
 
-    private static List<SecurityChanged> alterQuota(MetadataImage image, SecurityRequest.AlterQuota request)
+    private static List<MetadataRecord> alterQuota(MetadataImage image, SecurityRequest.AlterQuota request)
             throws FailureException {
         request.set().validate();
         SecurityImage security = image.security();
@@ -159,7 +162,7 @@ final class SecurityControl {
         if (before.equals(none)) {
             checkRoom(Limit.QUOTAS, "quotas", security.quotas().size() + 1, MAX_USERS_OR_QUOTAS);
         }
-        return request.validateOnly() ? List.of() : List.of(new SecurityChanged(after, after.equals(none)));
+        return request.validateOnly() ? List.of() : List.of(MetadataRecords.securityChanged(after, after.equals(none)));
     }
 
     private static void checkCount(String kind, int count) throws FailureException {
@@ -175,12 +178,12 @@ final class SecurityControl {
         }
     }
 
-    private static SecurityChanged put(SecurityEntry entry) {
-        return new SecurityChanged(entry, false);
+    private static MetadataRecord put(SecurityEntry entry) {
+        return MetadataRecords.securityChanged(entry, false);
     }
 
-    private static SecurityChanged remove(SecurityEntry entry) {
-        return new SecurityChanged(entry, true);
+    private static MetadataRecord remove(SecurityEntry entry) {
+        return MetadataRecords.securityChanged(entry, true);
     }
 
     private static FailureException invalid(String message) {

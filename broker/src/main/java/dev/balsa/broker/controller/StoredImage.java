@@ -1,19 +1,15 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.ImageStore;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
@@ -26,6 +22,8 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
+import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.internal.v1.TopicCreated;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
@@ -98,27 +96,28 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         if (before.featureLevel() != after.featureLevel()) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FEATURE_LEVEL),
-                    MetadataRecordCodec.encode(new FeatureLevelRaised(after.featureLevel())));
+                    MetadataRecords.featureLevelRaised(after.featureLevel()).toByteArray());
         }
         if (!before.fenced().equals(after.fenced())) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FENCED),
-                    MetadataRecordCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
+                    MetadataRecords.directoriesFenced(List.copyOf(after.fenced()))
+                            .toByteArray());
         }
         if (!before.backups().equals(after.backups())) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, BACKUPS),
-                    MetadataRecordCodec.encode(new MetadataRecord.BackupsChanged(after.backups())));
+                    MetadataRecords.backupsChanged(after.backups()).toByteArray());
         }
         if (!before.membership().equals(after.membership())) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, MEMBERSHIP),
-                    MetadataRecordCodec.encode(new MetadataRecord.MembershipChanged(after.membership())));
+                    MetadataRecords.membershipChanged(after.membership()).toByteArray());
         }
         if (!before.storeClaim().equals(after.storeClaim())) {
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, STORE_CLAIM),
-                    MetadataRecordCodec.encode(new MetadataRecord.StoreClaimed(after.storeClaim())));
+                    MetadataRecords.storeClaimed(after.storeClaim()).toByteArray());
         }
         if (!before.tieredTopics().equals(after.tieredTopics())) {
             before.tieredTopics().stream()
@@ -128,47 +127,47 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                     .filter(id -> !before.tieredTopics().contains(id))
                     .forEach(id -> rows.write(
                             StateKeys.row(GROUP, TIERED_TOPICS, id),
-                            MetadataRecordCodec.encode(new MetadataRecord.TieredTopicChanged(id, false))));
+                            MetadataRecords.tieredTopicChanged(id, false).toByteArray()));
         }
         diffTable(
                 before.brokers(),
                 after.brokers(),
                 broker -> StateKeys.row(GROUP, BROKERS, broker.id()),
-                BrokerRegistered::new,
+                MetadataRecords::brokerRegistered,
                 rows);
         diffTable(
                 before.topics(),
                 after.topics(),
                 topic -> StateKeys.row(GROUP, TOPICS, topic.id()),
-                topic -> new TopicCreated(topic.name(), topic.id(), topic.replicationFactor(), topic.configs()),
+                topic -> MetadataRecords.topicCreated(
+                        topic.name(), topic.id(), topic.replicationFactor(), topic.configs()),
                 rows);
         diffTable(
                 before.partitions(),
                 after.partitions(),
                 one -> StateKeys.row(
                         GROUP, PARTITIONS, one.topicId(), one.partition().partition()),
-                one -> new PartitionCreated(one.topicId(), one.partition()),
+                one -> MetadataRecords.partitionCreated(one.topicId(), one.partition()),
                 rows);
-        diffTable(
-                before.dynamicConfigs(),
-                after.dynamicConfigs(),
-                configs -> StateKeys.row(
-                        GROUP,
-                        CONFIGS,
-                        configs.scope().type() + ":" + configs.scope().name()),
-                configs -> configs,
-                rows);
+        for (ConfigScope scope : MapDiff.changedKeys(before.dynamicConfigs(), after.dynamicConfigs())) {
+            SortedMap<String, String> configs = after.configs(scope);
+            rows.write(
+                    StateKeys.row(GROUP, CONFIGS, scope.type() + ":" + scope.name()),
+                    configs.isEmpty()
+                            ? null
+                            : MetadataRecords.configsChanged(scope, configs).toByteArray());
+        }
         diffTable(
                 before.queues().byId(),
                 after.queues().byId(),
                 queue -> StateKeys.row(GROUP, QUEUES, Long.toHexString(queue.id())),
-                MetadataRecord.QueueCreated::new,
+                MetadataRecords::queueCreated,
                 rows);
         diffTable(
                 before.security().entries(),
                 after.security().entries(),
                 entry -> StateKeys.row(GROUP, SECURITY, entry.key()),
-                entry -> new MetadataRecord.SecurityChanged(entry, false),
+                entry -> MetadataRecords.securityChanged(entry, false),
                 rows);
     }
 
@@ -184,7 +183,8 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         changed.stream()
                 .map(after::get)
                 .filter(Objects::nonNull)
-                .forEach(value -> rows.write(key.apply(value), MetadataRecordCodec.encode(record.apply(value))));
+                .forEach(value ->
+                        rows.write(key.apply(value), record.apply(value).toByteArray()));
     }
 
     /** Adds the replica tasks of a committed change to the next checkpoint. Does not block. */
@@ -211,45 +211,34 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     protected MetadataImage read(StateRows rows, long version) throws IOException {
         NavigableMap<Integer, BrokerRegistration> brokers = new TreeMap<>();
         for (MetadataRecord record : records(rows, BROKERS)) {
-            if (record instanceof BrokerRegistered broker) {
-                brokers.put(broker.registration().id(), broker.registration());
-            }
+            BrokerRegistration broker = BrokerRegistration.of(record.getBrokerRegistered());
+            brokers.put(broker.id(), broker);
         }
         NavigableMap<UUID, TopicCreated> created = new TreeMap<>();
         NavigableMap<UUID, List<PartitionImage>> placed = new TreeMap<>();
         for (MetadataRecord record : records(rows, TOPICS)) {
-            if (record instanceof TopicCreated topic) {
-                created.put(topic.topicId(), topic);
-                placed.put(topic.topicId(), new ArrayList<>());
-            }
+            UUID id = Ids.uuid(record.getTopicCreated().getTopicId());
+            created.put(id, record.getTopicCreated());
+            placed.put(id, new ArrayList<>());
         }
         NavigableMap<RaftGroupId, PartitionAssignment> partitions = new TreeMap<>();
         for (MetadataRecord record : records(rows, PARTITIONS)) {
-            if (record instanceof PartitionCreated partition) {
-                TopicCreated topic = created.get(partition.topicId());
-                List<PartitionImage> siblings = placed.get(partition.topicId());
-                if (topic == null || siblings == null) {
-                    throw new IOException("the state database has a partition of the unknown topic id "
-                            + partition.topicId() + "; move it away and start again");
-                }
-                siblings.add(partition.partition());
-                partitions.put(
-                        partition.partition().group(),
-                        new PartitionAssignment(topic.name(), topic.topicId(), partition.partition()));
+            UUID topicId = Ids.uuid(record.getPartitionCreated().getTopicId());
+            TopicCreated topic = created.get(topicId);
+            List<PartitionImage> siblings = placed.get(topicId);
+            if (topic == null || siblings == null) {
+                throw new IOException("the state database has a partition of the unknown topic id " + topicId
+                        + "; move it away and start again");
             }
+            PartitionImage partition = PartitionImage.of(record.getPartitionCreated());
+            siblings.add(partition);
+            partitions.put(partition.group(), new PartitionAssignment(topic.getName(), topicId, partition));
         }
         NavigableMap<String, TopicImage> topics = new TreeMap<>();
         NavigableMap<UUID, String> names = new TreeMap<>();
         created.forEach((id, topic) -> {
-            topics.put(
-                    topic.name(),
-                    new TopicImage(
-                            topic.name(),
-                            id,
-                            topic.replicationFactor(),
-                            topic.configs(),
-                            placed.getOrDefault(id, List.of())));
-            names.put(id, topic.name());
+            topics.put(topic.getName(), TopicImage.of(topic, placed.getOrDefault(id, List.of())));
+            names.put(id, topic.getName());
         });
         MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(records(rows, CLUSTER))
@@ -283,7 +272,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         List<MetadataRecord> records = new ArrayList<>();
         rows.scan(Family.META, StateKeys.table(GROUP, table), (key, value) -> {
             try {
-                records.add(MetadataRecordCodec.decode(ByteBuffer.wrap(value)));
+                records.add(MetadataRecords.parse(ByteBuffer.wrap(value)));
             } catch (MetadataFormatException e) {
                 throw new IOException("the state database holds an unreadable row: " + e.getMessage(), e);
             }

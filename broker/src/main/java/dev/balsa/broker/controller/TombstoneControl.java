@@ -1,13 +1,17 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.internal.v1.Uuid;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,18 +29,12 @@ final class TombstoneControl {
 
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         for (MetadataRecord record : decision.records()) {
-            UUID id = switch (record) {
-                case MetadataRecord.TopicCreated created when isTiered(created.configs()) -> created.topicId();
-                case MetadataRecord.TopicConfigured(UUID topicId, var configs)
-                when isTiered(configs) || wasTiered(image, topicId) -> topicId;
-                case MetadataRecord.TopicDeleted(UUID topicId) when wasTiered(image, topicId) -> topicId;
-                default -> null;
-            };
+            UUID id = tieredTopicOf(image, record);
             if (id == null || image.tieredTopics().contains(id)) {
                 continue;
             }
             if (image.tieredTopics().size() < image.topics().size() + MAX_TOMBSTONES) {
-                records.add(new MetadataRecord.TieredTopicChanged(id, false));
+                records.add(MetadataRecords.tieredTopicChanged(id, false));
             } else {
                 LOG.warn(
                         "Too many deleted topics still have objects; remove topics/{}/ from the object store once that topic and its backups are deleted",
@@ -44,6 +42,29 @@ final class TombstoneControl {
             }
         }
         return new CommandDecision(records, decision.result());
+    }
+
+    /** Returns the id of the topic that the record creates, configures or deletes, if that topic is or was tiered. */
+    private static @Nullable UUID tieredTopicOf(MetadataImage image, MetadataRecord record) {
+        return switch (record.getTypeCase()) {
+            case TOPIC_CREATED ->
+                ifTiered(
+                        image,
+                        record.getTopicCreated().getTopicId(),
+                        record.getTopicCreated().getConfigsMap());
+            case TOPIC_CONFIGURED ->
+                ifTiered(
+                        image,
+                        record.getTopicConfigured().getTopicId(),
+                        record.getTopicConfigured().getConfigsMap());
+            case TOPIC_DELETED -> ifTiered(image, record.getTopicDeleted().getTopicId(), Map.of());
+            default -> null;
+        };
+    }
+
+    private static @Nullable UUID ifTiered(MetadataImage image, Uuid topicId, Map<String, String> configs) {
+        UUID id = Ids.uuid(topicId);
+        return isTiered(configs) || wasTiered(image, id) ? id : null;
     }
 
     private static boolean isTiered(Map<String, String> configs) {
@@ -59,7 +80,7 @@ final class TombstoneControl {
     static CommandDecision remove(List<UUID> topicIds) {
         return new CommandDecision(
                 topicIds.stream()
-                        .<MetadataRecord>map(id -> new MetadataRecord.TieredTopicChanged(id, true))
+                        .map(id -> MetadataRecords.tieredTopicChanged(id, true))
                         .toList(),
                 new CommandResult.ClusterChanged());
     }

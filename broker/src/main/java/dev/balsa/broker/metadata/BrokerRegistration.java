@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.proto.internal.v1.BrokerRegistered;
 import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
 import java.util.Map;
@@ -52,5 +53,33 @@ public record BrokerRegistration(
 
     public ReplicaId replicaId() {
         return new ReplicaId(id, incarnation);
+    }
+
+    public static BrokerRegistration of(BrokerRegistered message) {
+        return new BrokerRegistration(
+                message.getBrokerId(),
+                Ids.uuid(message.getIncarnation()),
+                message.getEndpoint(),
+                message.getPeerEndpoint(),
+                message.getRack(),
+                message.getControllerOnly(),
+                new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel()),
+                message.getKafkaEndpoint(),
+                message.getTopicDefaultsMap());
+    }
+
+    public BrokerRegistered toMessage() {
+        return BrokerRegistered.newBuilder()
+                .setBrokerId(id)
+                .setIncarnation(Ids.toMessage(incarnation))
+                .setEndpoint(endpoint)
+                .setPeerEndpoint(peerEndpoint)
+                .setRack(rack)
+                .setControllerOnly(controllerOnly)
+                .setMinFeatureLevel(features.min())
+                .setMaxFeatureLevel(features.max())
+                .setKafkaEndpoint(kafkaEndpoint)
+                .putAllTopicDefaults(topicDefaults)
+                .build();
     }
 }

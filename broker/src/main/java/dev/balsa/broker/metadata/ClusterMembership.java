@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.proto.internal.v1.MembershipChanged;
 import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
 import java.util.List;
@@ -117,5 +118,36 @@ public record ClusterMembership(
     public ClusterMembership withThrottle(long bytesPerSecond) {
         return new ClusterMembership(
                 controllers, states, decommissioned, rebalancing, resizing, fixedSize, bytesPerSecond);
+    }
+
+    static ClusterMembership of(MembershipChanged message) {
+        SortedMap<Integer, BrokerState> states = new TreeMap<>();
+        message.getDrainedList().forEach(id -> states.put(id, BrokerState.DRAINED));
+        message.getDecommissioningList().forEach(id -> states.put(id, BrokerState.DECOMMISSIONING));
+        SortedMap<UUID, Integer> resizing = new TreeMap<>();
+        message.getResizingList()
+                .forEach(topic -> resizing.put(Ids.uuid(topic.getTopicId()), topic.getReplicationFactor()));
+        return new ClusterMembership(
+                message.getControllersList(),
+                states,
+                new TreeSet<>(Ids.replicas(message.getDecommissionedList())),
+                message.getRebalancing(),
+                resizing,
+                new TreeSet<>(message.getFixedSizeList().stream().map(Ids::uuid).toList()),
+                message.getThrottleBytesPerSecond());
+    }
+
+    MembershipChanged toMessage() {
+        MembershipChanged.Builder message = MembershipChanged.newBuilder()
+                .addAllControllers(controllers)
+                .addAllDrained(brokersIn(BrokerState.DRAINED))
+                .addAllDecommissioning(brokersIn(BrokerState.DECOMMISSIONING))
+                .addAllDecommissioned(Ids.toMessages(decommissioned))
+                .setRebalancing(rebalancing)
+                .setThrottleBytesPerSecond(throttleBytesPerSecond);
+        resizing.forEach((id, factor) ->
+                message.addResizingBuilder().setTopicId(Ids.toMessage(id)).setReplicationFactor(factor));
+        fixedSize.forEach(id -> message.addFixedSize(Ids.toMessage(id)));
+        return message.build();
     }
 }

@@ -1,5 +1,7 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.proto.internal.v1.ConfigsChanged;
+
 /**
  * The owner of options that can be changed at run time.
  *
@@ -30,5 +32,10 @@ public record ConfigScope(Type type, String name) implements Comparable<ConfigSc
     @Override
     public int compareTo(ConfigScope other) {
         return type == other.type ? name.compareTo(other.name) : type.compareTo(other.type);
+    }
+
+    /** @throws IllegalArgumentException if the type is unknown */
+    public static ConfigScope of(ConfigsChanged message) {
+        return new ConfigScope(Type.valueOf(message.getType()), message.getName());
     }
 }

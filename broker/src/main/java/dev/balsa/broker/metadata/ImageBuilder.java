@@ -1,23 +1,26 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
-import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
-import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.internal.v1.PartitionCreated;
+import dev.balsa.proto.internal.v1.PartitionCut;
+import dev.balsa.proto.internal.v1.ProducerIdsAllocated;
+import dev.balsa.proto.internal.v1.ReassignmentStarted;
+import dev.balsa.proto.internal.v1.ReplicasChanged;
+import dev.balsa.proto.internal.v1.ReplicationFactorChanged;
+import dev.balsa.proto.internal.v1.SecurityChanged;
+import dev.balsa.proto.internal.v1.TieredTopicChanged;
+import dev.balsa.proto.internal.v1.TopicConfigured;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -55,7 +58,7 @@ public final class ImageBuilder {
     private NavigableSet<UUID> tieredTopics;
     private SecurityImage security;
     private QueuesImage queues;
-    private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
+    private NavigableMap<ConfigScope, SortedMap<String, String>> configs;
 
     /** Null unless {@link #security} is out of date. */
     private @Nullable NavigableMap<String, SecurityEntry> changedSecurity;
@@ -98,30 +101,41 @@ public final class ImageBuilder {
     }
 
     public ImageBuilder apply(MetadataRecord record) {
-        switch (record) {
-            case BrokerRegistered registered -> applyBroker(registered.registration());
-            case TopicCreated topic -> applyTopic(topic);
-            case TopicConfigured topic -> applyConfigs(topic);
-            case MetadataRecord.ConfigsChanged changed -> applyDynamicConfigs(changed);
-            case PartitionCreated partition -> applyPartition(partition);
-            case TopicDeleted topic -> applyDeletion(topic.topicId());
-            case ProducerIdsAllocated ids -> applyProducerIds(ids);
-            case ReassignmentStarted change -> applyReassignment(change);
-            case ReplicasChanged changed -> applyReplicas(changed);
-            case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
-            case DirectoriesFenced lost -> applyFence(lost.directories());
-            case MetadataRecord.PartitionCut cut -> applyCut(cut);
-            case MetadataRecord.RestoreFinished finished -> applyRestoreFinished(finished.topicId());
-            case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
-            case MetadataRecord.BackupsChanged changed -> backups = changed.state();
-            case MetadataRecord.TieredTopicChanged changed -> applyTiered(changed);
-            case MetadataRecord.StoreClaimed claimed -> storeClaim = claimed.claim();
-            case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
-            case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
-            case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
-            case MetadataRecord.QueueCreated(QueueImage queue) ->
-                queuesToChange().put(queue.id(), queue);
-            case MetadataRecord.QueueDeleted(long queueId) -> queuesToChange().remove(queueId);
+        switch (record.getTypeCase()) {
+            case BROKER_REGISTERED -> applyBroker(BrokerRegistration.of(record.getBrokerRegistered()));
+            case BROKER_UNREGISTERED ->
+                applyUnregistration(record.getBrokerUnregistered().getBrokerId());
+            case TOPIC_CREATED -> applyTopic(TopicImage.of(record.getTopicCreated(), List.of()));
+            case TOPIC_CONFIGURED -> applyConfigs(record.getTopicConfigured());
+            case REPLICATION_FACTOR_CHANGED -> applyReplicationFactor(record.getReplicationFactorChanged());
+            case TOPIC_DELETED ->
+                applyDeletion(Ids.uuid(record.getTopicDeleted().getTopicId()));
+            case PARTITION_CREATED -> applyPartition(record.getPartitionCreated());
+            case REASSIGNMENT_STARTED -> applyReassignment(record.getReassignmentStarted());
+            case REPLICAS_CHANGED -> applyReplicas(record.getReplicasChanged());
+            case PARTITION_CUT -> applyCut(record.getPartitionCut());
+            case CONFIGS_CHANGED ->
+                applyDynamicConfigs(
+                        ConfigScope.of(record.getConfigsChanged()),
+                        record.getConfigsChanged().getConfigsMap());
+            case PRODUCER_IDS_ALLOCATED -> applyProducerIds(record.getProducerIdsAllocated());
+            case FEATURE_LEVEL_RAISED ->
+                featureLevel =
+                        Math.max(featureLevel, record.getFeatureLevelRaised().getLevel());
+            case DIRECTORIES_FENCED ->
+                applyFence(Ids.replicas(record.getDirectoriesFenced().getDirectoriesList()));
+            case MEMBERSHIP_CHANGED -> membership = ClusterMembership.of(record.getMembershipChanged());
+            case SECURITY_CHANGED -> applySecurity(record.getSecurityChanged());
+            case BACKUPS_CHANGED -> backups = BackupState.of(record.getBackupsChanged());
+            case RESTORE_FINISHED ->
+                applyRestoreFinished(Ids.uuid(record.getRestoreFinished().getTopicId()));
+            case TIERED_TOPIC_CHANGED -> applyTiered(record.getTieredTopicChanged());
+            case STORE_CLAIMED -> storeClaim = StoreClaim.of(record.getStoreClaimed());
+            case QUEUE_CREATED ->
+                queuesToChange().put(record.getQueueCreated().getQueueId(), QueueImage.of(record.getQueueCreated()));
+            case QUEUE_DELETED ->
+                queuesToChange().remove(record.getQueueDeleted().getQueueId());
+            case TYPE_NOT_SET -> throw new IllegalStateException("a metadata record has no type");
         }
         return this;
     }
@@ -166,51 +180,52 @@ public final class ImageBuilder {
         return changedQueues;
     }
 
-    private void applySecurity(MetadataRecord.SecurityChanged change) {
+    private void applySecurity(SecurityChanged change) {
         if (changedSecurity == null) {
             changedSecurity = new TreeMap<>(security.entries());
         }
-        if (change.isRemoved()) {
-            changedSecurity.remove(change.entry().key());
+        SecurityEntry entry = SecurityRecordCodec.decode(change);
+        if (change.getRemoved()) {
+            changedSecurity.remove(entry.key());
         } else {
-            changedSecurity.put(change.entry().key(), change.entry());
+            changedSecurity.put(entry.key(), entry);
         }
     }
 
-    private void applyTiered(MetadataRecord.TieredTopicChanged change) {
+    private void applyTiered(TieredTopicChanged change) {
         if (!tieredCopied) {
             tieredCopied = true;
             tieredTopics = new TreeSet<>(tieredTopics);
         }
-        if (change.isRemoved()) {
-            tieredTopics.remove(change.topicId());
+        if (change.getRemoved()) {
+            tieredTopics.remove(Ids.uuid(change.getTopicId()));
         } else {
-            tieredTopics.add(change.topicId());
+            tieredTopics.add(Ids.uuid(change.getTopicId()));
         }
     }
 
     private void applyUnregistration(int brokerId) {
         copyBrokersOnWrite();
         brokers.remove(brokerId);
-        applyDynamicConfigs(new MetadataRecord.ConfigsChanged(ConfigScope.broker(brokerId), new TreeMap<>()));
+        applyDynamicConfigs(ConfigScope.broker(brokerId), Map.of());
     }
 
-    private void applyDynamicConfigs(MetadataRecord.ConfigsChanged changed) {
+    private void applyDynamicConfigs(ConfigScope scope, Map<String, String> values) {
         if (!configsCopied) {
             configsCopied = true;
             configs = new TreeMap<>(configs);
         }
-        if (changed.configs().isEmpty()) {
-            configs.remove(changed.scope());
+        if (values.isEmpty()) {
+            configs.remove(scope);
         } else {
-            configs.put(changed.scope(), changed);
+            configs.put(scope, Collections.unmodifiableSortedMap(new TreeMap<>(values)));
         }
     }
 
-    private void applyReplicationFactor(MetadataRecord.ReplicationFactorChanged record) {
-        TopicImage topic = topicOf(record.topicId());
+    private void applyReplicationFactor(ReplicationFactorChanged record) {
+        TopicImage topic = topicOf(Ids.uuid(record.getTopicId()));
         copyTopicsOnWrite();
-        topics.put(topic.name(), topic.withReplicationFactor(record.replicationFactor()));
+        topics.put(topic.name(), topic.withReplicationFactor(record.getReplicationFactor()));
     }
 
     private void applyBroker(BrokerRegistration registration) {
@@ -234,25 +249,23 @@ public final class ImageBuilder {
         }
     }
 
-    private void applyTopic(TopicCreated topic) {
+    private void applyTopic(TopicImage topic) {
         require(!topics.containsKey(topic.name()), "topic " + topic.name() + " exists already");
-        require(!topicNames.containsKey(topic.topicId()), "topic id " + topic.topicId() + " exists already");
+        require(!topicNames.containsKey(topic.id()), "topic id " + topic.id() + " exists already");
         copyTopicsOnWrite();
-        topics.put(
-                topic.name(),
-                new TopicImage(topic.name(), topic.topicId(), topic.replicationFactor(), topic.configs(), List.of()));
-        topicNames.put(topic.topicId(), topic.name());
+        topics.put(topic.name(), topic);
+        topicNames.put(topic.id(), topic.name());
     }
 
     private void applyConfigs(TopicConfigured record) {
-        TopicImage topic = topicOf(record.topicId());
+        TopicImage topic = topicOf(Ids.uuid(record.getTopicId()));
         copyTopicsOnWrite();
-        topics.put(topic.name(), topic.withConfigs(record.configs()));
+        topics.put(topic.name(), topic.withConfigs(new TreeMap<>(record.getConfigsMap())));
     }
 
     private void applyPartition(PartitionCreated record) {
-        TopicImage topic = topicOf(record.topicId());
-        PartitionImage partition = record.partition();
+        TopicImage topic = topicOf(Ids.uuid(record.getTopicId()));
+        PartitionImage partition = PartitionImage.of(record);
         long group = partition.group().value();
         require(group >= nextGroupId, "group id " + group + " was already allocated");
         require(!partition.replicas().isEmpty(), "partition " + partition + " has no replica");
@@ -282,15 +295,17 @@ public final class ImageBuilder {
     }
 
     private void applyReassignment(ReassignmentStarted change) {
-        require(!change.brokers().isEmpty(), change.group() + " has an empty target assignment");
-        PartitionAssignment before = partitionOf(change.group());
-        change(before, before.partition().withTarget(change.brokers(), image().placedReplicas(before.partition())));
+        require(change.getBrokersCount() > 0, "group " + change.getGroupId() + " has an empty target assignment");
+        PartitionAssignment before = partitionOf(new RaftGroupId(change.getGroupId()));
+        change(
+                before,
+                before.partition().withTarget(change.getBrokersList(), image().placedReplicas(before.partition())));
     }
 
     private void applyReplicas(ReplicasChanged changed) {
-        require(!changed.replicas().isEmpty(), changed.group() + " is left without replicas");
-        PartitionAssignment before = partitionOf(changed.group());
-        change(before, before.partition().withReplicas(changed.replicas()));
+        require(changed.getReplicasCount() > 0, "group " + changed.getGroupId() + " is left without replicas");
+        PartitionAssignment before = partitionOf(new RaftGroupId(changed.getGroupId()));
+        change(before, before.partition().withReplicas(Ids.replicas(changed.getReplicasList())));
     }
 
     private void applyRestoreFinished(UUID topicId) {
@@ -299,9 +314,9 @@ public final class ImageBuilder {
         }
     }
 
-    private void applyCut(MetadataRecord.PartitionCut record) {
-        PartitionAssignment before = partitionOf(record.group());
-        change(before, before.partition().withCut(record.cut()));
+    private void applyCut(PartitionCut record) {
+        PartitionAssignment before = partitionOf(new RaftGroupId(record.getGroupId()));
+        change(before, before.partition().withCut(LogCut.of(record.getCut())));
     }
 
     private void change(PartitionAssignment before, PartitionImage partition) {
@@ -328,9 +343,9 @@ public final class ImageBuilder {
 
     private void applyProducerIds(ProducerIdsAllocated ids) {
         require(
-                ids.firstProducerId() >= nextProducerId && ids.count() > 0,
-                "producer ids from " + ids.firstProducerId() + " were already allocated");
-        nextProducerId = ids.firstProducerId() + ids.count();
+                ids.getFirstProducerId() >= nextProducerId && ids.getCount() > 0,
+                "producer ids from " + ids.getFirstProducerId() + " were already allocated");
+        nextProducerId = ids.getFirstProducerId() + ids.getCount();
     }
 
     /**

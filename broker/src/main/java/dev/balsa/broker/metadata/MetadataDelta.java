@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.SortedMap;
 
 /**
  * The difference between two metadata images.
@@ -66,7 +67,7 @@ public record MetadataDelta(
                 || !image.topics().entrySet().containsAll(previous.topics().entrySet());
     }
 
-    private static Map<ConfigScope, MetadataRecord.ConfigsChanged> brokerConfigs(MetadataImage image) {
+    private static Map<ConfigScope, SortedMap<String, String>> brokerConfigs(MetadataImage image) {
         return image.dynamicConfigs().headMap(ConfigScope.group(""));
     }
 

@@ -53,7 +53,7 @@ public record MetadataImage(
         StoreClaim storeClaim,
         SecurityImage security,
         QueuesImage queues,
-        NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
+        NavigableMap<ConfigScope, SortedMap<String, String>> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
@@ -86,8 +86,7 @@ public record MetadataImage(
 
     /** Returns the run-time options of a group, a broker or all brokers. */
     public SortedMap<String, String> configs(ConfigScope scope) {
-        MetadataRecord.ConfigsChanged stored = dynamicConfigs.get(scope);
-        return stored == null ? Collections.emptySortedMap() : stored.configs();
+        return dynamicConfigs.getOrDefault(scope, Collections.emptySortedMap());
     }
 
     /** Returns the run-time value of an option for this broker, or else for all brokers. */
@@ -99,6 +98,12 @@ public record MetadataImage(
     /** Whether the object store may have tiered objects, also of deleted topics. */
     public boolean hasTieredTopics() {
         return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered);
+    }
+
+    /** Whether the partition exists, and has no record of this cut yet. */
+    public boolean lacksCut(RaftGroupId group, LogCut cut) {
+        PartitionAssignment assignment = partition(group);
+        return assignment != null && !assignment.partition().hasCut(cut);
     }
 
     /** Whether the image includes the first registration of a broker, which sets the feature level. */

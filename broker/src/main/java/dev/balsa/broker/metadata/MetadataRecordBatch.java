@@ -8,6 +8,7 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.common.record.RecordReader;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,7 @@ public final class MetadataRecordBatch {
     public static ByteBuffer encode(List<MetadataRecord> records, long timestampMs) {
         RecordBatchBuilder batch = new RecordBatchBuilder(256);
         for (MetadataRecord record : records) {
-            batch.append(timestampMs, null, ByteBuffer.wrap(MetadataRecordCodec.encode(record)), List.of());
+            batch.append(timestampMs, null, ByteBuffer.wrap(record.toByteArray()), List.of());
         }
         return batch.build(ProducerStamp.NONE);
     }
@@ -39,7 +40,7 @@ public final class MetadataRecordBatch {
                 if (value == null) {
                     throw new MetadataFormatException("the metadata log contains a record without a value");
                 }
-                records.add(MetadataRecordCodec.decode(value));
+                records.add(MetadataRecords.parse(value));
             }
             return records;
         } catch (InvalidBatchException e) {

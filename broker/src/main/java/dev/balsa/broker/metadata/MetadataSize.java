@@ -35,8 +35,8 @@ public final class MetadataSize {
         for (TopicImage topic : image.topics().values()) {
             bytes += of(topic.configs());
         }
-        for (MetadataRecord.ConfigsChanged scope : image.dynamicConfigs().values()) {
-            bytes += TOPIC_BYTES + of(scope.configs());
+        for (Map<String, String> options : image.dynamicConfigs().values()) {
+            bytes += TOPIC_BYTES + of(options);
         }
         return bytes;
     }

@@ -1,5 +1,7 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.proto.internal.v1.PartitionCreated;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
@@ -7,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -127,5 +130,37 @@ public record PartitionImage(
         return assignmentEpoch == 0 && restoreSource.isEmpty() && replicas.contains(replica)
                 ? Configuration.ofVoters(replicas)
                 : Configuration.EMPTY;
+    }
+
+    public static PartitionImage of(PartitionCreated message) {
+        StoredObject source = message.getRestoreSource();
+        return new PartitionImage(
+                message.getPartition(),
+                new RaftGroupId(message.getGroupId()),
+                Ids.replicas(message.getReplicasList()),
+                message.getTargetList(),
+                Ids.replicas(message.getLeavingList()),
+                message.getDecisions(),
+                message.getCutsList().stream().map(LogCut::of).toList(),
+                message.hasRestoreSource()
+                        ? Optional.of(new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()))
+                        : Optional.empty());
+    }
+
+    PartitionCreated toMessage(UUID topicId) {
+        PartitionCreated.Builder message = PartitionCreated.newBuilder()
+                .setTopicId(Ids.toMessage(topicId))
+                .setPartition(partition)
+                .setGroupId(group.value())
+                .addAllReplicas(Ids.toMessages(replicas))
+                .addAllTarget(target)
+                .addAllLeaving(Ids.toMessages(leaving))
+                .setDecisions(assignmentEpoch);
+        cuts.forEach(cut -> message.addCuts(cut.toMessage()));
+        restoreSource.ifPresent(source -> message.getRestoreSourceBuilder()
+                .setKey(source.key())
+                .setSizeBytes(source.sizeBytes())
+                .setChecksum(source.checksum()));
+        return message.build();
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.proto.internal.v1.QueueCreated;
 import java.util.List;
 import java.util.UUID;
 
@@ -18,5 +19,24 @@ public record QueueImage(long id, String group, UUID topicId, List<Long> startOf
     /** Partitions that are younger than the queue start at 0. */
     public long startOffset(int partition) {
         return partition < startOffsets.size() ? startOffsets.get(partition) : 0;
+    }
+
+    public static QueueImage of(QueueCreated message) {
+        return new QueueImage(
+                message.getQueueId(),
+                message.getGroup(),
+                Ids.uuid(message.getTopicId()),
+                message.getStartOffsetsList(),
+                message.getRedrive());
+    }
+
+    QueueCreated toMessage() {
+        return QueueCreated.newBuilder()
+                .setQueueId(id)
+                .setGroup(group)
+                .setTopicId(Ids.toMessage(topicId))
+                .addAllStartOffsets(startOffsets)
+                .setRedrive(isRedrive)
+                .build();
     }
 }

@@ -19,9 +19,9 @@ import java.util.Optional;
 final class SecurityRecordCodec {
     private SecurityRecordCodec() {}
 
-    static SecurityChanged encode(MetadataRecord.SecurityChanged record) {
-        SecurityChanged.Builder message = SecurityChanged.newBuilder().setRemoved(record.isRemoved());
-        switch (record.entry()) {
+    static SecurityChanged.Builder encode(SecurityEntry entry) {
+        SecurityChanged.Builder message = SecurityChanged.newBuilder();
+        switch (entry) {
             case ScramUser user ->
                 message.getUserBuilder()
                         .setName(user.name())
@@ -40,7 +40,7 @@ final class SecurityRecordCodec {
             case Quota quota -> message.setQuota(encode(quota));
             case SecurityEntry.Bootstrapped(String userName) -> message.setBootstrapped(userName);
         }
-        return message.build();
+        return message;
     }
 
     private static SecurityChanged.EntityQuota encode(Quota quota) {
@@ -61,27 +61,20 @@ final class SecurityRecordCodec {
                 .build();
     }
 
-    static MetadataRecord decode(SecurityChanged message) throws MetadataFormatException {
-        try {
-            SecurityEntry entry = switch (message.getEntryCase()) {
-                case USER ->
-                    new ScramUser(
-                            message.getUser().getName(),
-                            message.getUser().getCredentialsList().stream()
-                                    .map(SecurityRecordCodec::credential)
-                                    .toList());
-                case ACL -> acl(message.getAcl());
-                case QUOTA -> quota(message.getQuota());
-                case BOOTSTRAPPED -> new SecurityEntry.Bootstrapped(message.getBootstrapped());
-                case ENTRY_NOT_SET ->
-                    throw new MetadataFormatException(
-                            "the metadata log contains an unknown security record; run a newer version");
-            };
-            return new MetadataRecord.SecurityChanged(entry, message.getRemoved());
-        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-            throw new MetadataFormatException(
-                    "a security record has an unknown value (" + e.getMessage() + "); run a newer version");
-        }
+    /** @throws IllegalArgumentException if the message has an unknown value */
+    static SecurityEntry decode(SecurityChanged message) {
+        return switch (message.getEntryCase()) {
+            case USER ->
+                new ScramUser(
+                        message.getUser().getName(),
+                        message.getUser().getCredentialsList().stream()
+                                .map(SecurityRecordCodec::credential)
+                                .toList());
+            case ACL -> acl(message.getAcl());
+            case QUOTA -> quota(message.getQuota());
+            case BOOTSTRAPPED -> new SecurityEntry.Bootstrapped(message.getBootstrapped());
+            case ENTRY_NOT_SET -> throw new IllegalArgumentException("the type of a security entry");
+        };
     }
 
     private static ScramCredential credential(SecurityChanged.Credential message) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.TopicOption;
+import dev.balsa.proto.internal.v1.TopicCreated;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -59,5 +60,14 @@ public record TopicImage(
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.set(changed.partition(), changed);
         return new TopicImage(name, id, replicationFactor, configs, updated);
+    }
+
+    public static TopicImage of(TopicCreated message, List<PartitionImage> partitions) {
+        return new TopicImage(
+                message.getName(),
+                Ids.uuid(message.getTopicId()),
+                message.getReplicationFactor(),
+                new TreeMap<>(message.getConfigsMap()),
+                partitions);
     }
 }

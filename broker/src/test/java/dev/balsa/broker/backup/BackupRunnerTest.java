@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobState;
@@ -146,8 +146,7 @@ class BackupRunnerTest {
     void aRunnerThatIsCancelledAtTheLastMomentLeavesTheNextJobAlone() {
         cluster.store.setFaults(call -> {
             if (call.operation() == Operation.PUT && call.key().endsWith(".contents")) {
-                cluster.apply(
-                        new MetadataRecord.BackupsChanged(BackupChanges.cancel(cluster.image.backups(), backupId)));
+                cluster.apply(MetadataRecords.backupsChanged(BackupChanges.cancel(cluster.image.backups(), backupId)));
                 cluster.store.setDown(false);
                 assertDoesNotThrow(cluster::startBackup);
             }
@@ -170,7 +169,7 @@ class BackupRunnerTest {
     @Test
     void aForcedRecoveryEndsTheJob() {
         failManifest(Outcome.FAIL);
-        cluster.apply(new MetadataRecord.DirectoriesFenced(List.of(new ReplicaId(2, new UUID(0, 0)))));
+        cluster.apply(MetadataRecords.directoriesFenced(List.of(new ReplicaId(2, new UUID(0, 0)))));
         cluster.store.setDown(false);
         assertEnds(BackupJobState.BACKUP_JOB_STATE_FAILED, 3);
     }

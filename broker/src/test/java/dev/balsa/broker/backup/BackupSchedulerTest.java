@@ -7,7 +7,7 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.proto.internal.v1.BackupManifest;
@@ -27,7 +27,7 @@ class BackupSchedulerTest {
 
     BackupSchedulerTest() throws Exception {
         cluster = new ScriptedBackupCluster();
-        cluster.apply(new MetadataRecord.ConfigsChanged(
+        cluster.apply(MetadataRecords.configsChanged(
                 ConfigScope.CLUSTER, new TreeMap<>(Map.of("backup.interval.ms", "10000", "backup.keep", "2"))));
     }
 

@@ -16,7 +16,7 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -28,6 +28,7 @@ import dev.balsa.log.SegmentExtent;
 import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.CommittedLogStart;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.internal.v1.StoredObject;
@@ -104,7 +105,7 @@ class GarbageCollectorTest {
         }
 
         void change(BackupState state) {
-            commit(new MetadataRecord.BackupsChanged(state));
+            commit(MetadataRecords.backupsChanged(state));
         }
 
         void runAfter(long ms) {
@@ -118,9 +119,9 @@ class GarbageCollectorTest {
         @Override
         public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
             switch (command) {
-                case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(new MetadataRecord.StoreClaimed(claim));
+                case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(MetadataRecords.storeClaimed(claim));
                 case ControllerCommand.RemoveTombstones(List<UUID> ids) ->
-                    ids.forEach(id -> commit(new MetadataRecord.TieredTopicChanged(id, true)));
+                    ids.forEach(id -> commit(MetadataRecords.tieredTopicChanged(id, true)));
                 case ControllerCommand.ChangeBackups backups ->
                     change(assertDoesNotThrow(() -> backups.change().apply(image)));
                 default -> throw new AssertionError(command);
@@ -147,10 +148,10 @@ class GarbageCollectorTest {
     @BeforeEach
     void createTopic() throws IOException {
         cluster.commit(
-                new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST),
-                new MetadataRecord.TopicCreated("events", TOPIC, 3, new TreeMap<>()),
-                new MetadataRecord.PartitionCreated(TOPIC, new PartitionImage(0, GROUP, REPLICAS)),
-                new MetadataRecord.TieredTopicChanged(TOPIC, false));
+                MetadataRecords.featureLevelRaised(FeatureLevel.LATEST),
+                MetadataRecords.topicCreated("events", TOPIC, 3, new TreeMap<>()),
+                MetadataRecords.partitionCreated(TOPIC, new PartitionImage(0, GROUP, REPLICAS)),
+                MetadataRecords.tieredTopicChanged(TOPIC, false));
         for (int offset = 0; offset < 30; offset += 10) {
             put(segment(TOPIC, offset));
         }
@@ -165,7 +166,7 @@ class GarbageCollectorTest {
 
     @Test
     void ignoresReplicasFromBeforeAForcedRecovery() {
-        cluster.commit(new MetadataRecord.PartitionCut(GROUP, new LogCut(2, 5)));
+        cluster.commit(MetadataRecords.partitionCut(GROUP, new LogCut(2, 5)));
         cluster.logStarts = List.of(30, 30, 30);
         cluster.runAfter(0);
         assertSegments(0, 10, 20);
@@ -310,7 +311,7 @@ class GarbageCollectorTest {
         for (int i = 0; i < 1_500; i++) {
             put(segment(TOPIC, 10L * i));
         }
-        cluster.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        cluster.commit(MetadataRecords.topicDeleted(TOPIC));
         cluster.runAfter(0);
         assertEquals(List.of(unknown), stored(keys.topics()));
         cluster.runAfter(INTERVAL_MS);
@@ -327,7 +328,7 @@ class GarbageCollectorTest {
     @Test
     void keepsTheCopiesOfARestoreUntilItIsAbandoned() {
         start(job("a").setRestore(RestoreBackupRequest.getDefaultInstance()));
-        cluster.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        cluster.commit(MetadataRecords.topicDeleted(TOPIC));
         cluster.runAfter(0);
         assertSegments(0, 10, 20);
         end(BackupJobState.BACKUP_JOB_STATE_FAILED);
@@ -356,7 +357,7 @@ class GarbageCollectorTest {
         assertTrue(copy.failure().contains("object.store.takeover=2`"), copy::failure);
         assertEquals("", cluster.failure());
 
-        copy.commit(new MetadataRecord.ConfigsChanged(
+        copy.commit(MetadataRecords.configsChanged(
                 ConfigScope.CLUSTER, new TreeMap<>(Map.of("object.store.takeover", "2"))));
         copy.runAfter(0);
         assertSegments();
@@ -375,10 +376,10 @@ class GarbageCollectorTest {
         store.setVersioned(true);
         cluster.runAfter(0);
         var copy = new Cluster(cluster.image);
-        copy.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        copy.commit(MetadataRecords.topicDeleted(TOPIC));
         runTogether(30, cluster);
         assertEquals(2, cluster.image.storeClaim().sequence(), "one claim at the start, and one for the segments");
-        copy.commit(new MetadataRecord.StoreClaimed(cluster.image.storeClaim()));
+        copy.commit(MetadataRecords.storeClaimed(cluster.image.storeClaim()));
 
         runTogether(30, copy, cluster);
 
@@ -415,7 +416,7 @@ class GarbageCollectorTest {
         cluster.runAfter(INTERVAL_MS);
         cluster.runAfter(INTERVAL_MS);
 
-        earlier.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        earlier.commit(MetadataRecords.topicDeleted(TOPIC));
         for (int pass = 0; pass < 5; pass++) {
             earlier.runAfter(INTERVAL_MS);
         }
@@ -433,8 +434,7 @@ class GarbageCollectorTest {
     private Cluster recoveredCopy() {
         cluster.runAfter(0);
         var copy = new Cluster(cluster.image);
-        copy.commit(
-                new MetadataRecord.DirectoriesFenced(REPLICAS.subList(1, 3)), new MetadataRecord.TopicDeleted(TOPIC));
+        copy.commit(MetadataRecords.directoriesFenced(REPLICAS.subList(1, 3)), MetadataRecords.topicDeleted(TOPIC));
         copy.runAfter(0);
         assertSegments(0, 10, 20);
         return copy;

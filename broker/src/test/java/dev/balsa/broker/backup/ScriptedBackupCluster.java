@@ -20,7 +20,7 @@ import dev.balsa.broker.grpc.PeerServices;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -33,6 +33,7 @@ import dev.balsa.proto.internal.v1.AdvanceCutRequest;
 import dev.balsa.proto.internal.v1.AdvanceCutResponse;
 import dev.balsa.proto.internal.v1.BackupPeerServiceGrpc;
 import dev.balsa.proto.internal.v1.CaptureToUpload;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.UploadCapturesRequest;
 import dev.balsa.proto.internal.v1.UploadCapturesResponse;
 import dev.balsa.proto.v1.BackupJob;
@@ -96,7 +97,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
                 () -> new UUID(0, ++nextId));
         jobs = new JobSupervisor(broker, job -> () -> job.fail("unexpected restore"));
         scheduler = new BackupScheduler(broker, () -> true);
-        apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST));
+        apply(MetadataRecords.featureLevelRaised(FeatureLevel.LATEST));
     }
 
     void apply(MetadataRecord record) {
@@ -110,14 +111,14 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
         for (String name : names) {
             UUID id = broker.ids().get();
             topicOfGroup.put(image.nextGroupId(), name);
-            apply(new MetadataRecord.TopicCreated(name, id, 1, new TreeMap<>()));
-            apply(new MetadataRecord.PartitionCreated(
+            apply(MetadataRecords.topicCreated(name, id, 1, new TreeMap<>()));
+            apply(MetadataRecords.partitionCreated(
                     id, new PartitionImage(0, new RaftGroupId(image.nextGroupId()), List.of(new ReplicaId(1, id)))));
         }
     }
 
     void recreateTopic(String name) {
-        apply(new MetadataRecord.TopicDeleted(
+        apply(MetadataRecords.topicDeleted(
                 Objects.requireNonNull(image.topic(name)).id()));
         createTopics(name);
     }
@@ -125,7 +126,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
     /** Returns the backup id. */
     String startBackup() throws FailureException {
         BackupJob job = BackupChanges.newJob(broker, "");
-        apply(new MetadataRecord.BackupsChanged(BackupChanges.start(image, job, false, false)));
+        apply(MetadataRecords.backupsChanged(BackupChanges.start(image, job, false, false)));
         return job.getBackupId();
     }
 
@@ -171,7 +172,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
         for (ControllerCommand other : backups.before()) {
             execute(other);
         }
-        apply(new MetadataRecord.BackupsChanged(backups.change().apply(image)));
+        apply(MetadataRecords.backupsChanged(backups.change().apply(image)));
     }
 
     @Override

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
@@ -25,8 +24,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.MetadataSize;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.RestoreSource;
@@ -35,12 +33,12 @@ import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -621,14 +619,11 @@ class CommandEvaluatorTest {
     void exportedOptionsYieldToThoseOfTheCluster() throws Exception {
         ImageBuilder original = new ImageBuilder(image);
         for (ConfigScope scope : List.of(ConfigScope.CLUSTER, ConfigScope.group("g"), ConfigScope.broker(1))) {
-            original.apply(new MetadataRecord.ConfigsChanged(scope, new TreeMap<>(Map.of("a", "old", "b", "old"))));
+            original.apply(MetadataRecords.configsChanged(scope, new TreeMap<>(Map.of("a", "old", "b", "old"))));
         }
-        List<MetadataRecord> settings = new ArrayList<>();
-        for (ByteString setting : MetadataExport.of(original.image()).getSettingsList()) {
-            settings.add(MetadataRecordCodec.decode(setting.asReadOnlyByteBuffer()));
-        }
+        List<MetadataRecord> settings = MetadataExport.of(original.image()).getSettingsList();
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.ConfigsChanged(ConfigScope.CLUSTER, new TreeMap<>(Map.of("a", "own"))))
+                .apply(MetadataRecords.configsChanged(ConfigScope.CLUSTER, new TreeMap<>(Map.of("a", "own"))))
                 .image();
 
         execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(settings)));
@@ -639,12 +634,11 @@ class CommandEvaluatorTest {
 
     @Test
     void restoredOptionsDeleteNoObjectsOfThisCluster() throws Exception {
-        var options = new MetadataRecord.ConfigsChanged(
+        var options = MetadataRecords.configsChanged(
                 ConfigScope.CLUSTER,
                 new TreeMap<>(Map.of("backup.keep", "1", "backup.interval.ms", "1", "object.store.takeover", "9")));
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.BackupsChanged(
-                        image.backups().withBackup(BackupManifest.getDefaultInstance())))
+                .apply(MetadataRecords.backupsChanged(image.backups().withBackup(BackupManifest.getDefaultInstance())))
                 .image();
 
         execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(List.of(options))));

@@ -9,8 +9,9 @@ import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -43,8 +44,8 @@ class ConfigControlTest {
         UUID id = new UUID(1, 1);
         List<ReplicaId> three = List.of(new ReplicaId(1, id), new ReplicaId(2, id), new ReplicaId(3, id));
         MetadataImage growing = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.TopicCreated("t", id, /* replicationFactor= */ 5, new TreeMap<>()))
-                .apply(new MetadataRecord.PartitionCreated(id, new PartitionImage(0, new RaftGroupId(1), three)))
+                .apply(MetadataRecords.topicCreated("t", id, /* replicationFactor= */ 5, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(id, new PartitionImage(0, new RaftGroupId(1), three)))
                 .image();
         ConfigControl.decide(growing, setMinInSync(2));
         assertThrows(FailureException.class, () -> ConfigControl.decide(growing, setMinInSync(3)));

@@ -13,7 +13,7 @@ import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.QueueOptions;
 import dev.balsa.broker.metadata.RestoreSource;
@@ -131,7 +131,7 @@ class QueueControlTest {
     @Test
     void aRestoreCompactsNoDeadLetters() throws FailureException {
         execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(
-                List.of(new MetadataRecord.ConfigsChanged(GROUP, new TreeMap<>(Map.of(DEAD_LETTERS, "restored")))))));
+                List.of(MetadataRecords.configsChanged(GROUP, new TreeMap<>(Map.of(DEAD_LETTERS, "restored")))))));
         assertRejected("cannot be compacted", () -> restore("restored", Map.of(POLICY, "compact")));
         restore("restored", Map.of());
         assertFalse(compacts("restored"));
@@ -224,7 +224,7 @@ class QueueControlTest {
         var builder = new ImageBuilder(image);
         for (int id = 1; id < QueueControl.MAX_QUEUES; id++) {
             builder.apply(
-                    new MetadataRecord.QueueCreated(new QueueImage(id, "g" + id, first.topicId(), List.of(), false)));
+                    MetadataRecords.queueCreated(new QueueImage(id, "g" + id, first.topicId(), List.of(), false)));
         }
         image = builder.image();
         assertRejected("limit queues", () -> create("work", 0));

@@ -6,8 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -104,11 +103,12 @@ class ReplicaPlacementTest {
     }
 
     private static MetadataImage withTopic(MetadataImage image, List<BrokerRegistration> brokers, UUID id) {
-        ImageBuilder builder = new ImageBuilder(image).apply(new TopicCreated("t" + id, id, 3, new TreeMap<>()));
+        ImageBuilder builder =
+                new ImageBuilder(image).apply(MetadataRecords.topicCreated("t" + id, id, 3, new TreeMap<>()));
         ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
         for (int i = 0; i < 3; i++) {
             RaftGroupId group = new RaftGroupId(image.nextGroupId() + i);
-            builder.apply(new PartitionCreated(id, new PartitionImage(i, group, placement.next(3))));
+            builder.apply(MetadataRecords.partitionCreated(id, new PartitionImage(i, group, placement.next(3))));
         }
         return builder.image();
     }

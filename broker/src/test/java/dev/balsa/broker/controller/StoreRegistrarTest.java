@@ -7,12 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.SharedObjectStorage;
 import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.util.List;
@@ -63,9 +64,9 @@ class StoreRegistrarTest {
         Map<String, byte[]> original = store.contents("");
         beforeCommit = () -> apply(
                 isBackup
-                        ? new MetadataRecord.BackupsChanged(
+                        ? MetadataRecords.backupsChanged(
                                 image.backups().withBackup(BackupManifest.getDefaultInstance()))
-                        : new MetadataRecord.TieredTopicChanged(UUID.randomUUID(), false));
+                        : MetadataRecords.tieredTopicChanged(UUID.randomUUID(), false));
         store = new MemoryObjectStore();
         assertEquals(id, settle());
         assertTrue(storage.stats().failure().contains("is not this cluster's object store"));
@@ -116,7 +117,7 @@ class StoreRegistrarTest {
         @Override
         public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
             beforeCommit.run();
-            apply(new MetadataRecord.BackupsChanged(assertDoesNotThrow(
+            apply(MetadataRecords.backupsChanged(assertDoesNotThrow(
                     () -> ((ControllerCommand.ChangeBackups) command).change().apply(image))));
             return CompletableFuture.completedFuture(null);
         }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.RandomMetadataRecords;
 import dev.balsa.broker.metadata.ReplicaTask;
@@ -14,6 +14,7 @@ import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.io.NioFileIo;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.testing.MemoryStateStore;
@@ -138,7 +139,7 @@ class StoredImageTest {
         }
         RaftGroupId group = store.tasks().firstKey();
         PartitionAssignment placed = Objects.requireNonNull(image.partition(group));
-        apply(store, image, List.of(new MetadataRecord.TopicDeleted(placed.topicId())));
+        apply(store, image, List.of(MetadataRecords.topicDeleted(placed.topicId())));
 
         store.taskDone(group, ReplicaTask.CREATE);
         assertEquals(

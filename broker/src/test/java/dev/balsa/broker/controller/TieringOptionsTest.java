@@ -9,7 +9,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
@@ -44,8 +44,8 @@ class TieringOptionsTest {
     void createTieredTopic() {
         UUID id = new UUID(1, 1);
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.TopicCreated("t", id, 1, new TreeMap<>(TIERED)))
-                .apply(new MetadataRecord.PartitionCreated(
+                .apply(MetadataRecords.topicCreated("t", id, 1, new TreeMap<>(TIERED)))
+                .apply(MetadataRecords.partitionCreated(
                         id, new PartitionImage(0, new RaftGroupId(1), List.of(new ReplicaId(1, id)))))
                 .image();
     }

@@ -17,8 +17,8 @@ class AffectedPartitionsTest {
     private static MetadataImage withTopic(MetadataImage image, int id, Map<String, String> configs) {
         UUID topic = new UUID(1, id);
         return new ImageBuilder(image)
-                .apply(new MetadataRecord.TopicCreated("t" + id, topic, 1, new TreeMap<>(configs)))
-                .apply(new MetadataRecord.PartitionCreated(
+                .apply(MetadataRecords.topicCreated("t" + id, topic, 1, new TreeMap<>(configs)))
+                .apply(MetadataRecords.partitionCreated(
                         topic, new PartitionImage(0, new RaftGroupId(id), List.of(new ReplicaId(1, new UUID(1, 1))))))
                 .image();
     }
@@ -36,7 +36,7 @@ class AffectedPartitionsTest {
     void changeThatComesWithANewTopicIsNoticed() {
         MetadataImage configured = withTopic(MetadataImage.EMPTY, 1, Map.of("retention.ms", "1"));
         MetadataImage throttled = new ImageBuilder(before)
-                .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL.withThrottle(1)))
+                .apply(MetadataRecords.membershipChanged(ClusterMembership.INITIAL.withThrottle(1)))
                 .image();
         assertTrue(affects(withTopic(configured, 2, Map.of())));
         assertTrue(affects(withTopic(throttled, 2, Map.of())));

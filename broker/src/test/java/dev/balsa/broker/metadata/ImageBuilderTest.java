@@ -7,11 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -27,11 +23,12 @@ class ImageBuilderTest {
     private static final ReplicaId REPLICA = new ReplicaId(1, new UUID(7, 7));
 
     private static MetadataRecord topic(String name, UUID id) {
-        return new TopicCreated(name, id, 1, new TreeMap<>());
+        return MetadataRecords.topicCreated(name, id, 1, new TreeMap<>());
     }
 
     private static MetadataRecord partition(UUID topic, int partition, long group) {
-        return new PartitionCreated(topic, new PartitionImage(partition, new RaftGroupId(group), List.of(REPLICA)));
+        return MetadataRecords.partitionCreated(
+                topic, new PartitionImage(partition, new RaftGroupId(group), List.of(REPLICA)));
     }
 
     private static MetadataImage image(MetadataRecord... records) {
@@ -57,7 +54,7 @@ class ImageBuilderTest {
 
     @Test
     void groupIdsAreNeverUsedAgain() {
-        MetadataImage image = image(topic("logs", TOPIC), partition(TOPIC, 0, 1), new TopicDeleted(TOPIC));
+        MetadataImage image = image(topic("logs", TOPIC), partition(TOPIC, 0, 1), MetadataRecords.topicDeleted(TOPIC));
 
         assertTrue(image.partitions().isEmpty());
         assertEquals(2, image.nextGroupId());
@@ -76,10 +73,10 @@ class ImageBuilderTest {
         UUID shortLived = new UUID(3, 3);
         ImageBuilder second = new ImageBuilder(first.image())
                 .applyAll(List.of(
-                        new TopicDeleted(TOPIC),
+                        MetadataRecords.topicDeleted(TOPIC),
                         topic("b", shortLived),
                         partition(shortLived, 0, 3),
-                        new TopicDeleted(shortLived)));
+                        MetadataRecords.topicDeleted(shortLived)));
         assertTrue(
                 second.delta().created().isEmpty(), "a partition deleted in the same delta is not listed as created");
         assertEquals(
@@ -93,7 +90,7 @@ class ImageBuilderTest {
     void untouchedMapsAreShared() {
         MetadataImage before = image(topic("a", TOPIC), partition(TOPIC, 0, 1));
         MetadataImage after = new ImageBuilder(before)
-                .apply(new BrokerRegistered(new BrokerRegistration(1, TOPIC, "h:1", "h:2", "", false)))
+                .apply(MetadataRecords.brokerRegistered(new BrokerRegistration(1, TOPIC, "h:1", "h:2", "", false)))
                 .image();
         assertSame(before.topics(), after.topics());
         assertSame(before.partitions(), after.partitions());
@@ -102,14 +99,15 @@ class ImageBuilderTest {
 
     @Test
     void rejectsInconsistentRecords() {
-        MetadataImage image = image(topic("a", TOPIC), partition(TOPIC, 0, 1), new ProducerIdsAllocated(1, 10, 1));
+        MetadataImage image =
+                image(topic("a", TOPIC), partition(TOPIC, 0, 1), MetadataRecords.producerIdsAllocated(1, 10, 1));
         List<MetadataRecord> impossible = List.of(
                 topic("a", new UUID(9, 9)),
                 topic("b", TOPIC),
                 partition(TOPIC, 2, 5),
                 partition(new UUID(9, 9), 0, 5),
-                new TopicDeleted(new UUID(9, 9)),
-                new ProducerIdsAllocated(10, 1, 1));
+                MetadataRecords.topicDeleted(new UUID(9, 9)),
+                MetadataRecords.producerIdsAllocated(10, 1, 1));
         for (MetadataRecord record : impossible) {
             assertThrows(IllegalStateException.class, () -> new ImageBuilder(image).apply(record), record.toString());
         }

@@ -3,9 +3,6 @@ package dev.balsa.broker.metadata;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -20,11 +17,13 @@ class MetadataImageTest {
         UUID topic = new UUID(1, 1);
         RaftGroupId group = new RaftGroupId(1);
         MetadataImage created = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new TopicCreated("t", topic, 1, new TreeMap<>()))
-                .apply(new PartitionCreated(topic, new PartitionImage(0, group, List.of(new ReplicaId(1, topic)))))
+                .apply(MetadataRecords.topicCreated("t", topic, 1, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(
+                        topic, new PartitionImage(0, group, List.of(new ReplicaId(1, topic)))))
                 .image();
-        MetadataImage deleted =
-                new ImageBuilder(created).apply(new TopicDeleted(topic)).image();
+        MetadataImage deleted = new ImageBuilder(created)
+                .apply(MetadataRecords.topicDeleted(topic))
+                .image();
 
         assertFalse(MetadataImage.EMPTY.isDeleted(group));
         assertFalse(created.isDeleted(group));

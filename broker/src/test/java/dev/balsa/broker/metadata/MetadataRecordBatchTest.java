@@ -3,6 +3,7 @@ package dev.balsa.broker.metadata;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -48,7 +49,7 @@ class MetadataRecordBatchTest {
     void rejectsUnknownRecordType() {
         byte[] unknown = {(byte) 0xFA, 0x01, 0x00};
         MetadataFormatException error =
-                assertThrows(MetadataFormatException.class, () -> MetadataRecordCodec.decode(ByteBuffer.wrap(unknown)));
+                assertThrows(MetadataFormatException.class, () -> MetadataRecords.parse(ByteBuffer.wrap(unknown)));
         assertEquals("the metadata log contains an unknown record type; run a newer version", error.getMessage());
     }
 }

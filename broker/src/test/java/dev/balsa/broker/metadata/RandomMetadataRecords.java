@@ -1,13 +1,5 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
-import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
@@ -19,6 +11,7 @@ import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -45,15 +38,15 @@ public final class RandomMetadataRecords {
                         security(),
                         security(),
                         dynamicConfigs(),
-                        new MetadataRecord.TieredTopicChanged(
-                                new UUID(1, image.version() % 3), image.version() % 2 == 0),
-                        new MetadataRecord.StoreClaimed(new StoreClaim(image.version(), -7, 2)));
+                        MetadataRecords.tieredTopicChanged(new UUID(1, image.version() % 3), image.version() % 2 == 0),
+                        MetadataRecords.storeClaimed(new StoreClaim(image.version(), -7, 2)));
             case 0 -> List.of(broker());
-            case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
+            case 1 ->
+                List.of(MetadataRecords.producerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
             case 2 ->
                 image.topics().isEmpty()
                         ? topic(image)
-                        : List.of(new TopicDeleted(anyTopic(image).id()));
+                        : List.of(MetadataRecords.topicDeleted(anyTopic(image).id()));
             case 3 -> image.topics().isEmpty() ? topic(image) : partitions(image, anyTopic(image));
             case 4 -> image.partitions().isEmpty() ? topic(image) : List.of(reassignment(anyPartition(image)));
             case 5 -> image.partitions().isEmpty() ? topic(image) : List.of(replicas(anyPartition(image)));
@@ -63,34 +56,41 @@ public final class RandomMetadataRecords {
         };
     }
 
-    private List<MetadataRecord> membership(TopicImage topic) {
-        ClusterMembership goals = ClusterMembership.INITIAL
+    ClusterMembership goals(UUID topicId) {
+        return ClusterMembership.INITIAL
                 .withControllers(shuffled(List.of(0, 1, 2, 3), random))
                 .withDecommissioned(new ReplicaId(9, new UUID(9, random.nextInt(3))))
                 .withState(random.nextInt(6), BrokerState.DRAINED)
                 .withState(random.nextInt(6), BrokerState.DECOMMISSIONING)
                 .withRebalancing(random.nextBoolean())
-                .withResizing(Map.of(topic.id(), 1 + random.nextInt(7)))
-                .withFixedSize(topic.id())
+                .withResizing(Map.of(topicId, 1 + random.nextInt(7)))
+                .withFixedSize(topicId)
                 .withThrottle(random.nextLong(1L << 40));
+    }
+
+    private List<MetadataRecord> membership(TopicImage topic) {
         return List.of(
-                new MetadataRecord.MembershipChanged(goals),
-                new MetadataRecord.ReplicationFactorChanged(topic.id(), 1 + random.nextInt(7)),
-                new MetadataRecord.BrokerUnregistered(3 + random.nextInt(3)));
+                MetadataRecords.membershipChanged(goals(topic.id())),
+                MetadataRecords.replicationFactorChanged(topic.id(), 1 + random.nextInt(7)),
+                MetadataRecords.brokerUnregistered(3 + random.nextInt(3)));
     }
 
     private static MetadataRecord queue(MetadataImage image) {
         long id = image.queues().all().isEmpty() ? 1 : image.queues().byId().lastKey() + 1;
         return id > 1 && image.version() % 3 == 0
-                ? new MetadataRecord.QueueDeleted(image.queues().byId().firstKey())
-                : new MetadataRecord.QueueCreated(new QueueImage(
+                ? MetadataRecords.queueDeleted(image.queues().byId().firstKey())
+                : MetadataRecords.queueCreated(new QueueImage(
                         id, "group-" + id, image.topicNames().firstKey(), List.of(id << 32), id % 2 == 0));
     }
 
     private MetadataRecord security() {
+        return MetadataRecords.securityChanged(securityEntry(), random.nextInt(3) == 0);
+    }
+
+    SecurityEntry securityEntry() {
         String name = "u" + random.nextInt(3);
         byte[] bytes = {(byte) random.nextInt(), 1};
-        SecurityEntry entry = switch (random.nextInt(4)) {
+        return switch (random.nextInt(4)) {
             case 0 ->
                 new ScramUser(
                         name,
@@ -114,14 +114,17 @@ public final class RandomMetadataRecords {
                         : new Quota("User:" + name, random.nextLong(1L << 40), random.nextLong(1L << 40));
             default -> new SecurityEntry.Bootstrapped(name);
         };
-        return new MetadataRecord.SecurityChanged(entry, random.nextInt(3) == 0);
     }
 
     private MetadataRecord broker() {
+        return MetadataRecords.brokerRegistered(registration());
+    }
+
+    BrokerRegistration registration() {
         int id = random.nextInt(6);
         UUID incarnation = new UUID(id, random.nextInt(3));
         String host = random.nextBoolean() ? "host" : "::1";
-        return new BrokerRegistered(new BrokerRegistration(
+        return new BrokerRegistration(
                 id,
                 incarnation,
                 host + ":" + random.nextInt(65_536),
@@ -129,14 +132,14 @@ public final class RandomMetadataRecords {
                 random.nextBoolean() ? "" : "r" + random.nextInt(3),
                 random.nextInt(4) == 0,
                 FeatureRange.SUPPORTED,
-                "",
-                random.nextBoolean() ? Map.of() : Map.of("log.retention.hours", "" + id)));
+                random.nextBoolean() ? "" : host + ":2",
+                random.nextBoolean() ? Map.of() : Map.of("log.retention.hours", "" + id));
     }
 
     private MetadataRecord dynamicConfigs() {
         ConfigScope scope = List.of(ConfigScope.CLUSTER, ConfigScope.broker(3), ConfigScope.group("3"))
                 .get(random.nextInt(3));
-        return new MetadataRecord.ConfigsChanged(
+        return MetadataRecords.configsChanged(
                 scope, new TreeMap<>(random.nextBoolean() ? Map.of() : Map.of("option", "" + random.nextInt())));
     }
 
@@ -147,7 +150,7 @@ public final class RandomMetadataRecords {
         }
         TreeMap<String, String> configs = configs();
         UUID id = new UUID(random.nextLong(), random.nextLong());
-        List<MetadataRecord> records = new ArrayList<>(List.of(new TopicCreated(name, id, 1, configs)));
+        List<MetadataRecord> records = new ArrayList<>(List.of(MetadataRecords.topicCreated(name, id, 1, configs)));
         addPartitions(records, id, 0, 1 + random.nextInt(4), image.nextGroupId());
         return records;
     }
@@ -161,7 +164,7 @@ public final class RandomMetadataRecords {
     }
 
     private MetadataRecord configured(TopicImage topic) {
-        return new TopicConfigured(topic.id(), configs());
+        return MetadataRecords.topicConfigured(topic.id(), configs());
     }
 
     private List<MetadataRecord> partitions(MetadataImage image, TopicImage topic) {
@@ -177,8 +180,8 @@ public final class RandomMetadataRecords {
             for (int r = random.nextInt(3); r >= 0; r--) {
                 replicas.add(new ReplicaId(r, new UUID(r, 0)));
             }
-            records.add(
-                    new PartitionCreated(topicId, new PartitionImage(first + i, new RaftGroupId(group++), replicas)));
+            records.add(MetadataRecords.partitionCreated(
+                    topicId, new PartitionImage(first + i, new RaftGroupId(group++), replicas)));
         }
     }
 
@@ -194,7 +197,8 @@ public final class RandomMetadataRecords {
     }
 
     private MetadataRecord reassignment(PartitionAssignment assignment) {
-        return new ReassignmentStarted(assignment.partition().group(), shuffled(List.of(0, 1, 2, 3, 4, 5), random));
+        return MetadataRecords.reassignmentStarted(
+                assignment.partition().group(), shuffled(List.of(0, 1, 2, 3, 4, 5), random));
     }
 
     private MetadataRecord replicas(PartitionAssignment assignment) {
@@ -202,7 +206,7 @@ public final class RandomMetadataRecords {
         for (int id : shuffled(List.of(0, 1, 2, 3, 4, 5), random)) {
             replicas.add(new ReplicaId(id, new UUID(id, random.nextInt(3))));
         }
-        return new ReplicasChanged(assignment.partition().group(), replicas);
+        return MetadataRecords.replicasChanged(assignment.partition().group(), replicas);
     }
 
     private PartitionAssignment anyPartition(MetadataImage image) {

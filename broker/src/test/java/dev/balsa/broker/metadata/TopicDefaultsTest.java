@@ -19,7 +19,7 @@ class TopicDefaultsTest {
         var broker =
                 new BrokerRegistration(id, new UUID(id, id), "h:1", "h:2", "", false, FeatureRange.SUPPORTED, "", file);
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.BrokerRegistered(broker))
+                .apply(MetadataRecords.brokerRegistered(broker))
                 .image();
     }
 
@@ -57,7 +57,7 @@ class TopicDefaultsTest {
         assertEquals(120_000, TopicDefaults.of(image).valueOf(TopicOption.RETENTION_MS, Map.of()));
         register(2, Map.of());
         MetadataDelta delta = new ImageBuilder(image)
-                .apply(new MetadataRecord.ConfigsChanged(
+                .apply(MetadataRecords.configsChanged(
                         ConfigScope.CLUSTER, new TreeMap<>(Map.of("log.retention.ms", "5"))))
                 .delta();
         assertTrue(delta.affectsPartitionsOf(image));

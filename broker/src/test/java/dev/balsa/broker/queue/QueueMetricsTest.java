@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metric.Metric;
@@ -24,7 +24,7 @@ class QueueMetricsTest {
     private static final UUID TOPIC = new UUID(1, 1);
 
     private MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-            .apply(new MetadataRecord.TopicCreated("t", TOPIC, 1, new TreeMap<>()))
+            .apply(MetadataRecords.topicCreated("t", TOPIC, 1, new TreeMap<>()))
             .image();
     private List<QueueSampler.Sample> led = List.of();
     private final QueueMetrics metrics =
@@ -49,9 +49,7 @@ class QueueMetricsTest {
                 .toArray(QueueSampler.Sample[]::new));
         assertEquals(Map.of("g1", 1_000.0, Metric.OTHER, 99_000.0), byGroup(Metric.QUEUE_BACKLOG_RECORDS));
         assertEquals(Map.of("g1", 1.0, Metric.OTHER, 1.0), byGroup(Metric.QUEUE_OLDEST_AGE_SECONDS));
-        image = new ImageBuilder(image)
-                .apply(new MetadataRecord.QueueDeleted(1))
-                .image();
+        image = new ImageBuilder(image).apply(MetadataRecords.queueDeleted(1)).image();
         poll();
         assertEquals(Set.of(Metric.OTHER), byGroup(Metric.QUEUE_RECORDS).keySet());
     }
@@ -66,7 +64,7 @@ class QueueMetricsTest {
     private QueueImage create(long id, boolean isRedrive) {
         var queue = new QueueImage(id, "g" + id, TOPIC, List.of(), isRedrive);
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.QueueCreated(queue))
+                .apply(MetadataRecords.queueCreated(queue))
                 .image();
         return queue;
     }

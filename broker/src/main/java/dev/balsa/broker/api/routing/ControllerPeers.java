@@ -16,7 +16,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureRange;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerCalls;
@@ -31,16 +31,17 @@ import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
 import dev.balsa.proto.internal.v1.AutoCreateTopicResponse;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatResponse;
+import dev.balsa.proto.internal.v1.BrokerRegistered;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
 import dev.balsa.proto.internal.v1.CreateInternalTopicResponse;
+import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.ReadMetadataVersionResponse;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasResponse;
-import dev.balsa.proto.internal.v1.ReportedReplica;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -50,7 +51,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -112,16 +112,7 @@ public final class ControllerPeers implements ControllerLink {
     @Override
     public CompletableFuture<Long> register(BrokerRegistration registration) {
         RegisterBrokerRequest request = RegisterBrokerRequest.newBuilder()
-                .setBrokerId(registration.id())
-                .setIncarnation(registration.incarnation().toString())
-                .setEndpoint(registration.endpoint())
-                .setPeerEndpoint(registration.peerEndpoint())
-                .setRack(registration.rack())
-                .setControllerOnly(registration.controllerOnly())
-                .setMinFeatureLevel(registration.features().min())
-                .setMaxFeatureLevel(registration.features().max())
-                .setKafkaEndpoint(registration.kafkaEndpoint())
-                .putAllTopicDefaults(registration.topicDefaults())
+                .setRegistration(registration.toMessage())
                 .build();
         return call(ControllerServiceGrpc.getRegisterBrokerMethod(), request)
                 .thenApply(response -> response.getMetadataVersion());
@@ -131,7 +122,7 @@ public final class ControllerPeers implements ControllerLink {
     public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration) {
         BrokerHeartbeatRequest request = BrokerHeartbeatRequest.newBuilder()
                 .setBrokerId(registration.id())
-                .setIncarnation(registration.incarnation().toString())
+                .setIncarnation(Ids.toMessage(registration.incarnation()))
                 .setMaxFeatureLevel(registration.features().max())
                 .setMaxReplicas(capacity.get().maxReplicas())
                 .setMaxPartitions(capacity.get().maxPartitions())
@@ -144,7 +135,6 @@ public final class ControllerPeers implements ControllerLink {
     public CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker) {
         AllocateProducerIdsRequest request = AllocateProducerIdsRequest.newBuilder()
                 .setBrokerId(broker.brokerId())
-                .setIncarnation(broker.incarnation().toString())
                 .build();
         return call(ControllerServiceGrpc.getAllocateProducerIdsMethod(), request)
                 .thenApply(response -> new IdBlock(response.getFirstProducerId(), response.getCount()));
@@ -152,15 +142,12 @@ public final class ControllerPeers implements ControllerLink {
 
     @Override
     public CompletableFuture<Void> reportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> voters) {
-        ReportReplicasRequest.Builder request =
-                ReportReplicasRequest.newBuilder().setGroupId(group.value()).setDecisions(assignmentEpoch);
-        for (ReplicaId voter : voters) {
-            request.addReplicas(ReportedReplica.newBuilder()
-                    .setBrokerId(voter.brokerId())
-                    .setIncarnation(voter.incarnation().toString()));
-        }
-        ReportReplicasRequest built = request.build();
-        return call(ControllerServiceGrpc.getReportReplicasMethod(), built).thenApply(response -> null);
+        ReportReplicasRequest request = ReportReplicasRequest.newBuilder()
+                .setGroupId(group.value())
+                .setDecisions(assignmentEpoch)
+                .addAllReplicas(Ids.toMessages(voters))
+                .build();
+        return call(ControllerServiceGrpc.getReportReplicasMethod(), request).thenApply(response -> null);
     }
 
     /** Creates an internal topic unless it exists. Thread-safe. */
@@ -233,7 +220,7 @@ public final class ControllerPeers implements ControllerLink {
 
     private CompletableFuture<RegisterBrokerResponse> onRegisterBroker(
             PeerHandlers.Call call, RegisterBrokerRequest request) throws FailureException {
-        BrokerRegistration registration = registration(request);
+        BrokerRegistration registration = registration(request.getRegistration());
         return submit(call, new RegisterBroker(registration)).thenApply(reply -> {
             local.liveness().onHeartbeat(registration.id());
             return RegisterBrokerResponse.newBuilder()
@@ -249,7 +236,7 @@ public final class ControllerPeers implements ControllerLink {
         }
         MetadataImage image = local.metadata().image();
         BrokerRegistration known = image.broker(request.getBrokerId());
-        if (known == null || !known.incarnation().toString().equals(request.getIncarnation())) {
+        if (known == null || !known.incarnation().equals(Ids.uuid(request.getIncarnation()))) {
             return failed(
                     ErrorReason.UNKNOWN_BROKER,
                     "broker " + request.getBrokerId() + " is not registered with this data directory");
@@ -283,9 +270,10 @@ public final class ControllerPeers implements ControllerLink {
             report = new ReportReplicas(
                     new RaftGroupId(request.getGroupId()),
                     request.getDecisions(),
-                    request.getReplicasList().stream()
-                            .map(one -> new ReplicaId(one.getBrokerId(), UUID.fromString(one.getIncarnation())))
-                            .toList());
+                    Ids.replicas(request.getReplicasList()));
+            if (!request.getReplicasList().stream().allMatch(PlacedReplica::hasIncarnation)) {
+                throw new IllegalArgumentException("an incarnation is missing");
+            }
         } catch (IllegalArgumentException e) {
             return failed(ErrorReason.INVALID_REQUEST, "invalid replica report: " + e.getMessage());
         }
@@ -338,23 +326,23 @@ public final class ControllerPeers implements ControllerLink {
         throw new IllegalStateException("expected producer ids, got " + reply.result());
     }
 
-    private static BrokerRegistration registration(RegisterBrokerRequest request) throws FailureException {
+    private static BrokerRegistration registration(BrokerRegistered request) throws FailureException {
+
         try {
-            if (request.getBrokerId() < 0 || request.getRack().length() > MAX_RACK_LENGTH) {
-                throw new IllegalArgumentException("the broker id is negative or the rack name is too long");
+            if (request.getBrokerId() < 0
+                    || !request.hasIncarnation()
+                    || request.getRack().length() > MAX_RACK_LENGTH) {
+                throw new IllegalArgumentException(
+                        "the broker id is negative, the incarnation is missing or the rack name is too long");
             }
-            return new BrokerRegistration(
-                    request.getBrokerId(),
-                    UUID.fromString(request.getIncarnation()),
-                    Endpoint.parse(request.getEndpoint()).toString(),
-                    Endpoint.parse(request.getPeerEndpoint()).toString(),
-                    request.getRack(),
-                    request.getControllerOnly(),
-                    new FeatureRange(request.getMinFeatureLevel(), request.getMaxFeatureLevel()),
-                    request.getKafkaEndpoint().isEmpty()
-                            ? ""
-                            : Endpoint.parse(request.getKafkaEndpoint()).toString(),
-                    request.getTopicDefaultsMap());
+            BrokerRegistered.Builder canonical = request.toBuilder()
+                    .setEndpoint(Endpoint.parse(request.getEndpoint()).toString())
+                    .setPeerEndpoint(Endpoint.parse(request.getPeerEndpoint()).toString());
+            if (!request.getKafkaEndpoint().isEmpty()) {
+                canonical.setKafkaEndpoint(
+                        Endpoint.parse(request.getKafkaEndpoint()).toString());
+            }
+            return BrokerRegistration.of(canonical.build());
         } catch (IllegalArgumentException e) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage())
                     .toException();

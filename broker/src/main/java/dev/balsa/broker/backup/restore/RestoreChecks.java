@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
@@ -20,10 +20,12 @@ import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -151,9 +153,10 @@ final class RestoreChecks {
     static String omittedSchedule(RestorePlan plan, MetadataImage image) {
         String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
         for (MetadataRecord setting : plan.settings()) {
-            if (setting instanceof MetadataRecord.ConfigsChanged(ConfigScope scope, var options)
-                    && scope.equals(ConfigScope.CLUSTER)
-                    && !image.configs(scope).containsKey(interval)
+            Map<String, String> options = setting.getConfigsChanged().getConfigsMap();
+            if (setting.hasConfigsChanged()
+                    && ConfigScope.of(setting.getConfigsChanged()).equals(ConfigScope.CLUSTER)
+                    && !image.configs(ConfigScope.CLUSTER).containsKey(interval)
                     && !options.getOrDefault(interval, "0").equals("0")) {
                 String keep = options.get(BrokerKeys.BACKUP_KEEP.name());
                 return "--every " + Math.ceilDiv(Long.parseLong(options.getOrDefault(interval, "0")), 1_000) + "s"
@@ -178,9 +181,7 @@ final class RestoreChecks {
 
     private static <T> Stream<T> entries(RestorePlan plan, Class<T> type) {
         return plan.settings().stream()
-                .flatMap(setting -> setting instanceof MetadataRecord.SecurityChanged change
-                        ? Stream.of(change.entry())
-                        : Stream.empty())
+                .flatMap(setting -> MetadataRecords.securityEntry(setting).stream())
                 .filter(type::isInstance)
                 .map(type::cast);
     }

@@ -1,10 +1,8 @@
 package dev.balsa.broker.backup.restore;
 
-import com.google.protobuf.ByteString;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.metadata.MetadataFormatException;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
@@ -14,12 +12,12 @@ import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.MetadataBackup;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.internal.v1.TopicBackup;
-import dev.balsa.proto.internal.v1.TopicConfig;
 import dev.balsa.proto.internal.v1.TopicDefinition;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import java.io.IOException;
@@ -69,7 +67,7 @@ record RestorePlan(
         MetadataBackup metadata = store.read(contents.getMetadata(), MetadataBackup.parser());
         RestoreBackupRequest request = job.getRestore();
         boolean isWhole = request.getTopic().isEmpty();
-        Map<String, String> defaults = options(metadata.getTopicDefaultsList());
+        Map<String, String> defaults = new TreeMap<>(metadata.getTopicDefaultsMap());
         Map<String, TopicDefinition> definitions = new HashMap<>();
         metadata.getTopicsList().forEach(topic -> definitions.put(topic.getName(), topic));
         List<RestoreRequest.Topic> topics = new ArrayList<>();
@@ -78,7 +76,8 @@ record RestorePlan(
         List<MetadataRecord> settings = new ArrayList<>();
         Map<String, List<QueueImage>> queues = new HashMap<>();
         for (MetadataRecord setting : isWhole ? settings(contents, metadata) : List.<MetadataRecord>of()) {
-            if (setting instanceof MetadataRecord.QueueCreated(QueueImage queue)) {
+            if (setting.hasQueueCreated()) {
+                QueueImage queue = QueueImage.of(setting.getQueueCreated());
                 queues.computeIfAbsent(queue.topicId().toString(), _ -> new ArrayList<>())
                         .add(queue);
             } else {
@@ -125,7 +124,7 @@ record RestorePlan(
             Map<String, String> defaults,
             List<QueueImage> queues) {
         RestoreBackupRequest request = job.getRestore();
-        Map<String, String> configs = options(definition.getConfigsList());
+        Map<String, String> configs = new TreeMap<>(definition.getConfigsMap());
 
         boolean keepsFactor = request.getReplicationFactor() == 0;
         return new RestoreRequest.Topic(
@@ -143,17 +142,11 @@ record RestorePlan(
                 queues);
     }
 
-    private static Map<String, String> options(List<TopicConfig> messages) {
-        Map<String, String> options = new TreeMap<>();
-        messages.forEach(option -> options.put(option.getKey(), option.getValue()));
-        return options;
-    }
-
     private static List<MetadataRecord> settings(BackupContents contents, MetadataBackup metadata) throws IOException {
-        List<MetadataRecord> settings = new ArrayList<>();
-        for (ByteString setting : metadata.getSettingsList()) {
+        List<MetadataRecord> settings = new ArrayList<>(metadata.getSettingsList());
+        for (MetadataRecord setting : settings) {
             try {
-                settings.add(MetadataRecordCodec.decode(setting.asReadOnlyByteBuffer()));
+                MetadataRecords.validate(setting);
             } catch (MetadataFormatException e) {
                 throw unreadable(contents, String.valueOf(e.getMessage()));
             }
@@ -164,8 +157,7 @@ record RestorePlan(
     }
 
     static boolean denies(MetadataRecord setting) {
-        return setting instanceof MetadataRecord.SecurityChanged change
-                && change.entry() instanceof Acl acl
+        return MetadataRecords.securityEntry(setting).orElse(null) instanceof Acl acl
                 && acl.permission() == AclPermission.DENY;
     }
 

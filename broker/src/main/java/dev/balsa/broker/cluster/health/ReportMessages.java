@@ -2,15 +2,14 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.ReplicaId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
 
 /** Converts a {@link BrokerReport} to and from its wire form. */
 final class ReportMessages {
@@ -18,7 +17,7 @@ final class ReportMessages {
 
     static GetReportResponse encode(BrokerReport report) {
         GetReportResponse.Builder wire = GetReportResponse.newBuilder()
-                .setSelf(encode(report.self()))
+                .setSelf(Ids.toMessage(report.self()))
                 .setReady(report.ready())
                 .setMetadataVersion(report.metadataVersion())
                 .setDiskState(report.disk().state())
@@ -74,7 +73,7 @@ final class ReportMessages {
         }
         for (BrokerReport.Progress progress : replica.progress()) {
             wire.addProgress(GetReportResponse.Progress.newBuilder()
-                    .setReplica(encode(progress.replica()))
+                    .setReplica(Ids.toMessage(progress.replica()))
                     .setVoter(progress.voter())
                     .setResponding(progress.responding())
                     .setCaughtUp(progress.caughtUp())
@@ -84,18 +83,11 @@ final class ReportMessages {
         return wire;
     }
 
-    private static GetReportResponse.Identity.Builder encode(ReplicaId id) {
-        return GetReportResponse.Identity.newBuilder()
-                .setBrokerId(id.brokerId())
-                .setIncarnationHigh(id.incarnation().getMostSignificantBits())
-                .setIncarnationLow(id.incarnation().getLeastSignificantBits());
-    }
-
     static BrokerReport decode(GetReportResponse wire) {
         Map<RaftGroupId, BrokerReport.Replica> replicas = new TreeMap<>();
         wire.getReplicasList().forEach(replica -> replicas.put(new RaftGroupId(replica.getGroupId()), decode(replica)));
         return new BrokerReport(
-                decode(wire.getSelf()),
+                Ids.replica(wire.getSelf()),
                 wire.getReady(),
                 wire.getMetadataVersion(),
                 new BrokerReport.Disk(
@@ -153,15 +145,11 @@ final class ReportMessages {
 
     private static BrokerReport.Progress decode(GetReportResponse.Progress wire) {
         return new BrokerReport.Progress(
-                decode(wire.getReplica()),
+                Ids.replica(wire.getReplica()),
                 wire.getVoter(),
                 wire.getResponding(),
                 wire.getCaughtUp(),
                 wire.getMatchIndex(),
                 wire.getLastContactMs());
-    }
-
-    private static ReplicaId decode(GetReportResponse.Identity wire) {
-        return new ReplicaId(wire.getBrokerId(), new UUID(wire.getIncarnationHigh(), wire.getIncarnationLow()));
     }
 }

@@ -4,10 +4,11 @@ import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCut;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
@@ -183,8 +184,8 @@ public final class ClusterRecovery {
         }
         List<LostGroup> batch = groups.subList(0, Math.min(groups.size(), MAX_GROUPS_PER_STEP));
         // New records must not reuse an offset before every group coordinator knows that it was lost.
-        List<PartitionCut> cuts = planner.cuts(batch);
-        if (cuts.stream().anyMatch(cut -> cut.isMissingFrom(earlier))) {
+        SortedMap<RaftGroupId, LogCut> cuts = planner.cuts(batch);
+        if (cuts.entrySet().stream().anyMatch(cut -> earlier.lacksCut(cut.getKey(), cut.getValue()))) {
             return List.of(submit(new ControllerCommand.CutPartitions(cuts)));
         }
         // A recovered group coordinator must also know of the fence, at which it removes its members.

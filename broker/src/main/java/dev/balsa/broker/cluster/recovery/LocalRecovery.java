@@ -1,8 +1,8 @@
 package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaRecovery;
@@ -10,6 +10,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.statemachine.RecordProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
@@ -149,7 +150,7 @@ public final class LocalRecovery {
      * time.
      */
     private Proposal fenceRecord(List<ReplicaId> fenced) {
-        List<MetadataRecord> records = List.of(new MetadataRecord.DirectoriesFenced(fenced));
+        List<MetadataRecord> records = List.of(MetadataRecords.directoriesFenced(fenced));
         long nowMs = wallClock.millis();
         return new RecordProposal(MetadataRecordBatch.encode(records, nowMs), records.size(), nowMs);
     }

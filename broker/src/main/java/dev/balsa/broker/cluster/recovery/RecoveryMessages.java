@@ -1,18 +1,15 @@
 package dev.balsa.broker.cluster.recovery;
 
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.ForcedGroup;
 import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.InspectedReplica;
 import dev.balsa.proto.internal.v1.LogEntryId;
-import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.TruncatedState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
-import java.util.Collection;
-import java.util.List;
-import java.util.UUID;
 
 /** Converts between the recovery types and {@code recovery.proto}. */
 final class RecoveryMessages {
@@ -21,9 +18,9 @@ final class RecoveryMessages {
     static InspectBrokerResponse encode(long startId, BrokerInspection broker) {
         return InspectBrokerResponse.newBuilder()
                 .setStartId(startId)
-                .setDirectory(encode(broker.directory()))
+                .setDirectory(Ids.toMessage(broker.directory()))
                 .setMetadataVersion(broker.metadataVersion())
-                .addAllFenced(encode(broker.fenced()))
+                .addAllFenced(Ids.toMessages(broker.fenced()))
                 .addAllReplicas(
                         broker.replicas().stream().map(RecoveryMessages::encode).toList())
                 .build();
@@ -34,7 +31,7 @@ final class RecoveryMessages {
                 .setGroupId(force.group().value())
                 .setExpectedLast(encode(force.expectedLast()))
                 .setTerm(force.term())
-                .addAllLearners(encode(force.learners()))
+                .addAllLearners(Ids.toMessages(force.learners()))
                 .setRestartIndex(force.restartIndex())
                 .build();
     }
@@ -48,32 +45,20 @@ final class RecoveryMessages {
                 .build();
     }
 
-    static List<PlacedReplica> encode(Collection<ReplicaId> ids) {
-        return ids.stream().map(RecoveryMessages::encode).toList();
-    }
-
-    static PlacedReplica encode(ReplicaId id) {
-        return PlacedReplica.newBuilder()
-                .setBrokerId(id.brokerId())
-                .setIncarnationHigh(id.incarnation().getMostSignificantBits())
-                .setIncarnationLow(id.incarnation().getLeastSignificantBits())
-                .build();
-    }
-
     private static InspectedReplica encode(Survivor replica) {
         InspectedReplica.Builder message = InspectedReplica.newBuilder()
                 .setGroupId(replica.group().value())
                 .setTerm(replica.term())
                 .setServing(replica.serving())
                 .setHalted(replica.halted())
-                .addAllVoters(encode(replica.voters()))
+                .addAllVoters(Ids.toMessages(replica.voters()))
                 .setCommitIndex(replica.tail().commitIndex())
                 .setEndOffset(replica.endOffset())
                 .setStateIndex(replica.stateIndex())
                 .setCompactedOffset(replica.compactedOffset());
         replica.tail().termEnds().forEach(end -> message.addTermEnds(encode(end)));
         if (replica.leader() != null) {
-            message.setLeader(encode(replica.leader()));
+            message.setLeader(Ids.toMessage(replica.leader()));
         }
         return message.build();
     }
@@ -83,11 +68,11 @@ final class RecoveryMessages {
     }
 
     static BrokerInspection decode(InspectBrokerResponse message) {
-        ReplicaId directory = decode(message.getDirectory());
+        ReplicaId directory = Ids.replica(message.getDirectory());
         return new BrokerInspection(
                 directory,
                 message.getMetadataVersion(),
-                decode(message.getFencedList()),
+                Ids.replicas(message.getFencedList()),
                 message.getReplicasList().stream()
                         .map(replica -> decode(directory, replica))
                         .toList());
@@ -99,7 +84,7 @@ final class RecoveryMessages {
                 recipient,
                 decode(message.getExpectedLast()),
                 message.getTerm(),
-                decode(message.getLearnersList()),
+                Ids.replicas(message.getLearnersList()),
                 message.getRestartIndex());
     }
 
@@ -112,24 +97,15 @@ final class RecoveryMessages {
                 message.getEndOffset());
     }
 
-    static List<ReplicaId> decode(List<PlacedReplica> messages) {
-        return messages.stream().map(RecoveryMessages::decode).toList();
-    }
-
-    static ReplicaId decode(PlacedReplica message) {
-        return new ReplicaId(
-                message.getBrokerId(), new UUID(message.getIncarnationHigh(), message.getIncarnationLow()));
-    }
-
     private static Survivor decode(ReplicaId id, InspectedReplica message) {
         return new Survivor(
                 new RaftGroupId(message.getGroupId()),
                 id,
                 message.getTerm(),
-                message.hasLeader() ? decode(message.getLeader()) : null,
+                message.hasLeader() ? Ids.replica(message.getLeader()) : null,
                 message.getServing(),
                 message.getHalted(),
-                decode(message.getVotersList()),
+                Ids.replicas(message.getVotersList()),
                 new LogTail(
                         message.getCommitIndex(),
                         message.getTermEndsList().stream()

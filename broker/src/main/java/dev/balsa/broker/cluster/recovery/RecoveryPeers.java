@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerCallException;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
@@ -39,12 +40,12 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
                 RecoveryServiceGrpc.getInspectBrokerMethod(),
                 (_, _) -> recovery.inspect().thenApply(broker -> RecoveryMessages.encode(startId, broker)));
         handlers.add(RecoveryServiceGrpc.getFenceMethod(), (_, request) -> {
-            ReplicaId recipient = RecoveryMessages.decode(request.getRecipient());
-            return recovery.fence(recipient, RecoveryMessages.decode(request.getDirectoriesList()))
+            ReplicaId recipient = Ids.replica(request.getRecipient());
+            return recovery.fence(recipient, Ids.replicas(request.getDirectoriesList()))
                     .thenApply(_ -> FenceResponse.getDefaultInstance());
         });
         handlers.add(RecoveryServiceGrpc.getTruncateStatesMethod(), (_, request) -> {
-            ReplicaId recipient = RecoveryMessages.decode(request.getRecipient());
+            ReplicaId recipient = Ids.replica(request.getRecipient());
             List<RecoveryStep.TruncateState> steps = request.getGroupsList().stream()
                     .map(group -> RecoveryMessages.decode(recipient, group))
                     .toList();
@@ -52,7 +53,7 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
                     .thenApply(_ -> TruncateStatesResponse.getDefaultInstance());
         });
         handlers.add(RecoveryServiceGrpc.getForceQuorumsMethod(), (_, request) -> {
-            ReplicaId recipient = RecoveryMessages.decode(request.getRecipient());
+            ReplicaId recipient = Ids.replica(request.getRecipient());
             List<RecoveryStep.Force> steps = request.getGroupsList().stream()
                     .map(group -> RecoveryMessages.decode(recipient, group))
                     .toList();
@@ -91,7 +92,7 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
 
     /** A recovery neither takes fences from a broker nor sends them to it unless their lineage is the same. */
     private Optional<BrokerInspection> verify(int brokerId, InspectBrokerResponse response) {
-        ReplicaId directory = RecoveryMessages.decode(response.getDirectory());
+        ReplicaId directory = Ids.replica(response.getDirectory());
         // The address of a lost machine may have been given to another broker.
         if (directory.brokerId() != brokerId || verified.isFenced(directory)) {
             return Optional.empty();
@@ -109,15 +110,15 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
 
     CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories) {
         FenceRequest request = FenceRequest.newBuilder()
-                .setRecipient(RecoveryMessages.encode(recipient))
-                .addAllDirectories(RecoveryMessages.encode(directories))
+                .setRecipient(Ids.toMessage(recipient))
+                .addAllDirectories(Ids.toMessages(directories))
                 .build();
         return peers.call(recipient.brokerId(), RecoveryServiceGrpc.getFenceMethod(), request, TIMEOUT_NANOS);
     }
 
     CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> groups) {
         TruncateStatesRequest request = TruncateStatesRequest.newBuilder()
-                .setRecipient(RecoveryMessages.encode(recipient))
+                .setRecipient(Ids.toMessage(recipient))
                 .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
                 .build();
         return peers.call(recipient.brokerId(), RecoveryServiceGrpc.getTruncateStatesMethod(), request, TIMEOUT_NANOS);
@@ -125,7 +126,7 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
 
     CompletableFuture<?> force(ReplicaId recipient, List<RecoveryStep.Force> groups) {
         ForceQuorumsRequest request = ForceQuorumsRequest.newBuilder()
-                .setRecipient(RecoveryMessages.encode(recipient))
+                .setRecipient(Ids.toMessage(recipient))
                 .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
                 .build();
         return peers.call(recipient.brokerId(), RecoveryServiceGrpc.getForceQuorumsMethod(), request, TIMEOUT_NANOS);

@@ -5,7 +5,6 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCut;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -20,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -119,15 +119,15 @@ final class RecoveryPlanner {
     }
 
     /** Returns the log end offset of each partition to recover. Skips internal topics, which no group consumes. */
-    List<PartitionCut> cuts(List<LostGroup> groups) {
+    SortedMap<RaftGroupId, LogCut> cuts(List<LostGroup> groups) {
 
-        List<PartitionCut> cuts = new ArrayList<>();
+        SortedMap<RaftGroupId, LogCut> cuts = new TreeMap<>();
         for (LostGroup group : groups) {
             if (group.step() instanceof RecoveryStep.Force force
                     && !TopicName.isInternal(group.partition().topic())) {
                 Survivor source = group.source();
                 long endOffset = source == null ? 0 : source.recoverableOffset();
-                cuts.add(new PartitionCut(force.group(), new LogCut(Math.addExact(baseTerm(), TERM_GAP), endOffset)));
+                cuts.put(force.group(), new LogCut(Math.addExact(baseTerm(), TERM_GAP), endOffset));
             }
         }
         return cuts;

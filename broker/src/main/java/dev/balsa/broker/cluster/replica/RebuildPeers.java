@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease;
@@ -12,7 +13,6 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -29,12 +29,11 @@ public record RebuildPeers(ReplicaId self, PeerCalls peers) {
 
     private static CompletableFuture<Outcome> releaseHere(RaftHost host, ReleaseReplicaRequest request) {
         RaftGroup group = host.group(new RaftGroupId(request.getGroupId()));
-        UUID incarnation = new UUID(request.getIncarnationHigh(), request.getIncarnationLow());
         return group == null
                 ? CompletableFuture.completedFuture(new Outcome.NotLeader())
                 : ReplicaRelease.release(
                         group,
-                        new ReplicaId(request.getBrokerId(), incarnation),
+                        Ids.replica(request.getReplica()),
                         new EntryId(request.getCommitIndex(), request.getCommitTerm()));
     }
 
@@ -42,9 +41,7 @@ public record RebuildPeers(ReplicaId self, PeerCalls peers) {
     CompletableFuture<Outcome> release(int brokerId, RaftGroupId group, EntryId lastCommitted) {
         ReleaseReplicaRequest request = ReleaseReplicaRequest.newBuilder()
                 .setGroupId(group.value())
-                .setBrokerId(self.brokerId())
-                .setIncarnationHigh(self.incarnation().getMostSignificantBits())
-                .setIncarnationLow(self.incarnation().getLeastSignificantBits())
+                .setReplica(Ids.toMessage(self))
                 .setCommitIndex(lastCommitted.index())
                 .setCommitTerm(lastCommitted.term())
                 .build();

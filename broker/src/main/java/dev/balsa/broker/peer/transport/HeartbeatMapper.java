@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.Heartbeats;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.raft.RaftGroupId;
@@ -54,12 +55,8 @@ final class HeartbeatMapper {
     /** Usually reuses the last batch; incarnations differ only after the peer's disk was replaced. */
     private Heartbeats.Builder batchFor(UUID incarnation) {
         Heartbeats.Builder open = last;
-        if (open == null
-                || open.getToIncarnationHigh() != incarnation.getMostSignificantBits()
-                || open.getToIncarnationLow() != incarnation.getLeastSignificantBits()) {
-            open = frame.addHeartbeatsBuilder()
-                    .setToIncarnationHigh(incarnation.getMostSignificantBits())
-                    .setToIncarnationLow(incarnation.getLeastSignificantBits());
+        if (open == null || !Ids.uuid(open.getToIncarnation()).equals(incarnation)) {
+            open = frame.addHeartbeatsBuilder().setToIncarnation(Ids.toMessage(incarnation));
             last = open;
         }
         return open;
@@ -77,7 +74,7 @@ final class HeartbeatMapper {
             throw new MalformedFrameException(
                     wire.getAskedCount() + " and " + wire.getAnsweredCount() + " are invalid heartbeat array lengths");
         }
-        ReplicaId to = new ReplicaId(selfBrokerId, new UUID(wire.getToIncarnationHigh(), wire.getToIncarnationLow()));
+        ReplicaId to = new ReplicaId(selfBrokerId, Ids.uuid(wire.getToIncarnation()));
         for (int i = 0; i < wire.getAskedCount(); i += REQUEST_FIELDS) {
             RaftMessage heartbeat =
                     new RaftMessage.Heartbeat(toInt(wire.getAsked(i + 1)), wire.getAsked(i + 2), wire.getAsked(i + 3));

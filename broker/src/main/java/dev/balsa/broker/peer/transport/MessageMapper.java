@@ -2,6 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.replication.leadership.ElectionCauses;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.log.entry.CorruptEntryException;
@@ -55,8 +56,7 @@ final class MessageMapper {
         UUID to = message.to().incarnation();
         dev.balsa.proto.internal.v1.GroupMessage.Builder wire = dev.balsa.proto.internal.v1.GroupMessage.newBuilder()
                 .setGroupId(message.group().value())
-                .setToIncarnationHigh(to.getMostSignificantBits())
-                .setToIncarnationLow(to.getLeastSignificantBits());
+                .setToIncarnation(Ids.toMessage(to));
         switch (message.message()) {
             case RaftMessage.PreVoteRequest request -> wire.setPreVoteRequest(wire(request));
             case RaftMessage.PreVoteResponse response -> wire.setPreVoteResponse(wire(response));
@@ -80,7 +80,7 @@ final class MessageMapper {
 
     /** Returns the incarnation that the message is addressed to. */
     static UUID receiver(dev.balsa.proto.internal.v1.GroupMessage wire) {
-        return new UUID(wire.getToIncarnationHigh(), wire.getToIncarnationLow());
+        return Ids.uuid(wire.getToIncarnation());
     }
 
     /**
@@ -252,18 +252,14 @@ final class MessageMapper {
     }
 
     private static LeaderHint wire(RaftMessage.LeaderHint hint) {
-        UUID incarnation = hint.leader().incarnation();
         return LeaderHint.newBuilder()
                 .setTerm(hint.term())
-                .setLeaderBrokerId(hint.leader().brokerId())
-                .setLeaderIncarnationHigh(incarnation.getMostSignificantBits())
-                .setLeaderIncarnationLow(incarnation.getLeastSignificantBits())
+                .setLeader(Ids.toMessage(hint.leader()))
                 .build();
     }
 
     private static RaftMessage message(LeaderHint wire) {
-        UUID incarnation = new UUID(wire.getLeaderIncarnationHigh(), wire.getLeaderIncarnationLow());
-        return new RaftMessage.LeaderHint(wire.getTerm(), new ReplicaId(wire.getLeaderBrokerId(), incarnation));
+        return new RaftMessage.LeaderHint(wire.getTerm(), Ids.replica(wire.getLeader()));
     }
 
     private static ObserverHello wire(RaftMessage.ObserverHello hello) {

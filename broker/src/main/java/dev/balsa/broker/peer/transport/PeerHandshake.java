@@ -1,8 +1,8 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.PeerHello;
 import io.grpc.Status;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Builds and validates the handshake in which brokers check each other's cluster, id and protocol version. */
@@ -17,8 +17,7 @@ final class PeerHandshake {
         return PeerHello.newBuilder()
                 .setClusterId(self.clusterId())
                 .setBrokerId(self.brokerId())
-                .setIncarnationHigh(self.incarnation().getMostSignificantBits())
-                .setIncarnationLow(self.incarnation().getLeastSignificantBits())
+                .setIncarnation(Ids.toMessage(self.incarnation()))
                 .setLane(type.code())
                 .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
                 .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
@@ -26,10 +25,7 @@ final class PeerHandshake {
     }
 
     static PeerIdentity identity(PeerHello hello) {
-        return new PeerIdentity(
-                hello.getClusterId(),
-                hello.getBrokerId(),
-                new UUID(hello.getIncarnationHigh(), hello.getIncarnationLow()));
+        return new PeerIdentity(hello.getClusterId(), hello.getBrokerId(), Ids.uuid(hello.getIncarnation()));
     }
 
     /** Returns the error for an invalid handshake request, or null. */

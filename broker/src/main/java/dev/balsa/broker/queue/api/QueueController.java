@@ -4,6 +4,7 @@ import dev.balsa.broker.api.routing.ControllerPeers;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.proto.internal.v1.AddQueueRequest;
 import dev.balsa.proto.internal.v1.AddQueueResponse;
@@ -24,9 +25,7 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
     public void serve(PeerHandlers handlers) {
         handlers.add(QueueAdminPeerServiceGrpc.getAddQueueMethod(), (call, request) -> {
             var create = new ControllerCommand.CreateQueue(
-                    request.getGroup(),
-                    new UUID(request.getTopicIdHigh(), request.getTopicIdLow()),
-                    request.getStartOffsetsList());
+                    request.getGroup(), Ids.uuid(request.getTopicId()), request.getStartOffsetsList());
             return local.submit(create, clock.nanos() + call.timeoutNanos())
                     .thenApply(reply -> AddQueueResponse.newBuilder()
                             .setCreated(reply.result() instanceof CommandResult.QueuesChanged(int count) && count > 0)
@@ -43,8 +42,7 @@ public record QueueController(ControllerPeers active, Controller local, Monotoni
     CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets) {
         AddQueueRequest request = AddQueueRequest.newBuilder()
                 .setGroup(group)
-                .setTopicIdHigh(topicId.getMostSignificantBits())
-                .setTopicIdLow(topicId.getLeastSignificantBits())
+                .setTopicId(Ids.toMessage(topicId))
                 .addAllStartOffsets(startOffsets)
                 .build();
         return active.call(QueueAdminPeerServiceGrpc.getAddQueueMethod(), request)

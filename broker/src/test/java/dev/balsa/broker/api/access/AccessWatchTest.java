@@ -10,7 +10,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AuditLog;
@@ -95,7 +95,7 @@ class AccessWatchTest {
 
     private void change(SecurityEntry entry, boolean isRemoved) {
         metadata.publish(new ImageBuilder(metadata.image())
-                .apply(new MetadataRecord.SecurityChanged(entry, isRemoved))
+                .apply(MetadataRecords.securityChanged(entry, isRemoved))
                 .delta());
     }
 }

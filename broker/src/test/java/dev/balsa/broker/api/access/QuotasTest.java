@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.QuotaEntity;
@@ -109,7 +109,7 @@ class QuotasTest {
     private void limit(QuotaEntity entity) {
         var quota = new Quota(entity, Map.of(Quota.Direction.PRODUCE.key(), (double) RATE));
         image = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.SecurityChanged(quota, false))
+                .apply(MetadataRecords.securityChanged(quota, false))
                 .image();
     }
 
@@ -136,7 +136,7 @@ class QuotasTest {
 
     private static MetadataImage withDefaultRate(long rate) {
         return new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.SecurityChanged(new Quota(Principal.WILDCARD, rate, rate), false))
+                .apply(MetadataRecords.securityChanged(new Quota(Principal.WILDCARD, rate, rate), false))
                 .image();
     }
 }

@@ -7,7 +7,7 @@ import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.partition.common.TieringStatus;
@@ -32,7 +32,7 @@ class ReplicationMessagesTest {
         List<PartitionHealth> partitions = new ArrayList<>();
         for (int topic = 1; topic <= 100; topic++) {
             UUID topicId = new UUID(1, topic);
-            image.apply(new MetadataRecord.TopicCreated("t" + topic, topicId, 1, new TreeMap<>()));
+            image.apply(MetadataRecords.topicCreated("t" + topic, topicId, 1, new TreeMap<>()));
             for (int i = 0; i < 100; i++) {
                 partitions.add(new PartitionHealth(
                         new PartitionId("t" + topic, i),
@@ -43,7 +43,7 @@ class ReplicationMessagesTest {
                         0,
                         TieringStatus.NONE,
                         replicas));
-                image.apply(new MetadataRecord.PartitionCreated(
+                image.apply(MetadataRecords.partitionCreated(
                         topicId, new PartitionImage(i, new RaftGroupId(partitions.size()), List.of(id))));
             }
         }

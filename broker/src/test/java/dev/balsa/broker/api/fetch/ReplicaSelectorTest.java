@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaSelectorTest {
     private static ReplicaSelector selector(boolean isRackAware) {
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.BrokerRegistered(
+                .apply(MetadataRecords.brokerRegistered(
                         new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "a", false)))
                 .image();
         return new ReplicaSelector(() -> image, isRackAware);

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.replication.leadership.Leadership;
@@ -32,10 +32,10 @@ class KnownLeadersTest {
 
     private static MetadataImage topicOfFourPartitions() {
         UUID id = new UUID(1, 1);
-        ImageBuilder builder = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.TopicCreated("t", id, 1, new TreeMap<>()));
+        ImageBuilder builder =
+                new ImageBuilder(MetadataImage.EMPTY).apply(MetadataRecords.topicCreated("t", id, 1, new TreeMap<>()));
         for (int partition = 0; partition < 4; partition++) {
-            builder.apply(new MetadataRecord.PartitionCreated(
+            builder.apply(MetadataRecords.partitionCreated(
                     id, new PartitionImage(partition, group(partition), List.of(new ReplicaId(1, id)))));
         }
         return builder.image();
@@ -76,10 +76,10 @@ class KnownLeadersTest {
         for (int broker = 1; broker <= 3; broker++) {
             replicas.add(new ReplicaId(broker, id));
             builder.apply(
-                    new MetadataRecord.BrokerRegistered(new BrokerRegistration(broker, id, "a:1", "a:2", "", false)));
+                    MetadataRecords.brokerRegistered(new BrokerRegistration(broker, id, "a:1", "a:2", "", false)));
         }
-        MetadataImage cluster = builder.apply(new MetadataRecord.TopicCreated("__transactions", id, 3, new TreeMap<>()))
-                .apply(new MetadataRecord.PartitionCreated(id, new PartitionImage(0, group(2), replicas)))
+        MetadataImage cluster = builder.apply(MetadataRecords.topicCreated("__transactions", id, 3, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(id, new PartitionImage(0, group(2), replicas)))
                 .image();
         var inMajority = new KnownLeaders(() -> cluster, table, _ -> false, broker -> broker != 2, needed::add);
         var cutOff = new KnownLeaders(() -> cluster, table, _ -> false, broker -> broker == 1, needed::add);

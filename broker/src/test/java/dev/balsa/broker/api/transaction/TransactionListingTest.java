@@ -15,8 +15,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
@@ -64,9 +63,9 @@ class TransactionListingTest {
     @BeforeEach
     void start() throws IOException {
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new TopicCreated(TOPIC, TOPIC_ID, 1, new TreeMap<>()))
-                .apply(new PartitionCreated(TOPIC_ID, new PartitionImage(0, LOCAL, List.of(SELF))))
-                .apply(new PartitionCreated(TOPIC_ID, new PartitionImage(1, REMOTE, List.of(OTHER))))
+                .apply(MetadataRecords.topicCreated(TOPIC, TOPIC_ID, 1, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(TOPIC_ID, new PartitionImage(0, LOCAL, List.of(SELF))))
+                .apply(MetadataRecords.partitionCreated(TOPIC_ID, new PartitionImage(1, REMOTE, List.of(OTHER))))
                 .image();
         MetadataSource metadata = () -> image;
         LeadershipTable table = new LeadershipTable(1, 10);

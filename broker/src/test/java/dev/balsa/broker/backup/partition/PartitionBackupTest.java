@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.cluster.replica.RestoreProgress;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.objectstore.StoredObjects;
@@ -222,7 +222,7 @@ class PartitionBackupTest {
         cluster.runFor(100);
         assertFalse(upload.isDone());
 
-        cluster.commit(new MetadataRecord.TopicDeleted(cluster.topic(SOURCE).id()));
+        cluster.commit(MetadataRecords.topicDeleted(cluster.topic(SOURCE).id()));
         cluster.runFor(1_000);
         assertInstanceOf(CaptureLostException.class, upload.exceptionNow());
     }
@@ -269,7 +269,7 @@ class PartitionBackupTest {
                 RestoreProgress.Cause.BACKUP,
                 late.lifecycle.restores().getFirst().cause());
 
-        cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
+        cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
         cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
         assertEquals(files(1, COPY, ".log"), files(2, COPY, ".log"));
         cluster.leader(COPY)
@@ -295,7 +295,7 @@ class PartitionBackupTest {
         cluster.runFor(10_000);
         assertEquals(Optional.empty(), cluster.findLeader(COPY));
 
-        cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
+        cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
         if (!hasBegun) {
             cluster.start(3);
         }
@@ -313,7 +313,7 @@ class PartitionBackupTest {
         cluster.store.lose(cluster.describe(backup).getObjectsList().getLast().getKey());
         cluster.create(COPY, backup, 1, 2, 3);
         cluster.runFor(1_000);
-        cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
+        cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
         cluster.start(2);
         cluster.start(3);
         cluster.runFor(20_000);
@@ -348,7 +348,7 @@ class PartitionBackupTest {
         for (int ms = 0; ms < 150; ms += 10) {
             cluster.create(COPY, backup, 1);
             cluster.runFor(ms);
-            cluster.commit(new MetadataRecord.TopicDeleted(cluster.topic(COPY).id()));
+            cluster.commit(MetadataRecords.topicDeleted(cluster.topic(COPY).id()));
             cluster.runFor(200);
             assertEquals(Map.of(), files(1, COPY, ""));
             assertEquals(List.of(), cluster.node(1).lifecycle.restores());

@@ -9,7 +9,7 @@ import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.RestoreSource;
@@ -55,6 +55,7 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.store.JournaledLogStore;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.proto.internal.v1.StoredObject;
@@ -321,8 +322,8 @@ final class SteppedCluster implements ObjectStorage {
                     new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()));
         }
         commit(
-                new MetadataRecord.TopicCreated(topic, id, brokers.length, new TreeMap<>()),
-                new MetadataRecord.PartitionCreated(id, partition));
+                MetadataRecords.topicCreated(topic, id, brokers.length, new TreeMap<>()),
+                MetadataRecords.partitionCreated(id, partition));
     }
 
     PartitionBackup describe(PartitionBackupSummary backup) throws IOException {

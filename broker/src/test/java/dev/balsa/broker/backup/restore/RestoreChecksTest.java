@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
@@ -13,6 +13,7 @@ import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -39,7 +40,7 @@ class RestoreChecksTest {
     }
 
     private static MetadataRecord acl(String user, AclPermission permission) {
-        return new MetadataRecord.SecurityChanged(
+        return MetadataRecords.securityChanged(
                 new Acl(
                         "User:" + user,
                         Acl.ANY,

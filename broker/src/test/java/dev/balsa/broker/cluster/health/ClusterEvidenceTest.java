@@ -13,7 +13,7 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.ClusterTime;
@@ -57,8 +57,8 @@ class ClusterEvidenceTest {
     void startHealthy() {
         VOTERS.forEach(this::addBroker);
         UUID topic = new UUID(1, 1);
-        image.apply(new MetadataRecord.TopicCreated("t", topic, 3, new TreeMap<>()))
-                .apply(new MetadataRecord.PartitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
+        image.apply(MetadataRecords.topicCreated("t", topic, 3, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
         lead(RaftGroupId.METADATA, inSync(1), inSync(2), inSync(3));
         lead(GROUP, inSync(1), inSync(2), inSync(3));
         assertProblems();
@@ -82,7 +82,7 @@ class ClusterEvidenceTest {
     }
 
     private void addBroker(ReplicaId id) {
-        image.apply(new MetadataRecord.BrokerRegistered(
+        image.apply(MetadataRecords.brokerRegistered(
                 new BrokerRegistration(id.brokerId(), id.incarnation(), "h:1", "h:2", "", false)));
         reports.put(
                 id.brokerId(),
@@ -185,7 +185,7 @@ class ClusterEvidenceTest {
 
     @Test
     void activeControllerDecidesWhetherABackupIsOverdue() {
-        image.apply(new MetadataRecord.BackupsChanged(Copy.of(BackupState.INITIAL)
+        image.apply(MetadataRecords.backupsChanged(Copy.of(BackupState.INITIAL)
                 .with(BackupState::scheduledAtMs, 1L)
                 .build()));
         String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
@@ -214,7 +214,7 @@ class ClusterEvidenceTest {
         var job = StoredBackupJob.newBuilder();
         job.getJobBuilder().setKind(kind).setState(BackupJobState.BACKUP_JOB_STATE_RUNNING);
         job.getRestoreBuilder().setTopic(topic);
-        image.apply(new MetadataRecord.BackupsChanged(BackupState.INITIAL.started(job.build())));
+        image.apply(MetadataRecords.backupsChanged(BackupState.INITIAL.started(job.build())));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.grpc.PeerNetworkFixture;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.common.error.ErrorReason;
@@ -65,7 +66,7 @@ class RecoveryPeersTest implements VerifiedDirectories {
 
     private static void serve(PeerHandlers handlers, int brokerId, long startId) {
         var response = InspectBrokerResponse.newBuilder()
-                .setDirectory(RecoveryMessages.encode(new ReplicaId(brokerId, new UUID(0, brokerId))))
+                .setDirectory(Ids.toMessage(new ReplicaId(brokerId, new UUID(0, brokerId))))
                 .setStartId(startId)
                 .build();
         handlers.add(

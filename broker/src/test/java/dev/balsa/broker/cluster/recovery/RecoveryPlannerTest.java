@@ -7,8 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -16,6 +17,7 @@ import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -160,11 +162,10 @@ class RecoveryPlannerTest {
     @Test
     void cutIsAtTheEndOfTheSurvivorsLog() {
         assertEquals(
-                List.of(4L),
-                cuts().stream().map(record -> record.cut().endOffset()).toList());
+                List.of(4L), cuts().values().stream().map(LogCut::endOffset).toList());
     }
 
-    private static List<MetadataRecord.PartitionCut> cuts() {
+    private static SortedMap<RaftGroupId, LogCut> cuts() {
         var survivor = new Survivor(PARTITION, id(1), 1, null, false, false, FIVE, committed(4), 4, 0, 0);
         var planner = new RecoveryPlanner(
                 imageWithTopic("t"),
@@ -177,8 +178,8 @@ class RecoveryPlannerTest {
     private static MetadataImage imageWithTopic(String name) {
         UUID topicId = new UUID(1, 1);
         return new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.TopicCreated(name, topicId, 1, new TreeMap<>()))
-                .apply(new MetadataRecord.PartitionCreated(topicId, new PartitionImage(0, PARTITION, ids(1))))
+                .apply(MetadataRecords.topicCreated(name, topicId, 1, new TreeMap<>()))
+                .apply(MetadataRecords.partitionCreated(topicId, new PartitionImage(0, PARTITION, ids(1))))
                 .image();
     }
 

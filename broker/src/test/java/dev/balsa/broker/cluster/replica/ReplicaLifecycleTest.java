@@ -20,13 +20,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
-import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -48,6 +42,7 @@ import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.NioFileIo;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -226,9 +221,9 @@ class ReplicaLifecycleTest {
 
     private static MetadataRecord[] topicOfTwo() {
         return new MetadataRecord[] {
-            new TopicCreated("t", TOPIC, 1, new TreeMap<>()),
-            new PartitionCreated(TOPIC, new PartitionImage(0, MINE, List.of(SELF))),
-            new PartitionCreated(TOPIC, new PartitionImage(1, NOT_MINE, List.of(OTHER)))
+            MetadataRecords.topicCreated("t", TOPIC, 1, new TreeMap<>()),
+            MetadataRecords.partitionCreated(TOPIC, new PartitionImage(0, MINE, List.of(SELF))),
+            MetadataRecords.partitionCreated(TOPIC, new PartitionImage(1, NOT_MINE, List.of(OTHER)))
         };
     }
 
@@ -266,14 +261,14 @@ class ReplicaLifecycleTest {
     @Test
     void createsReplicasWhileALargeTopicIsBeingDeleted() throws IOException {
         instance();
-        commit(new TopicCreated("large", TOPIC, 1, new TreeMap<>()));
+        commit(MetadataRecords.topicCreated("large", TOPIC, 1, new TreeMap<>()));
         List<RaftGroupId> groups =
                 LongStream.rangeClosed(1, 20).mapToObj(RaftGroupId::new).toList();
         for (int i = 0; i < groups.size(); i++) {
-            commit(new PartitionCreated(TOPIC, new PartitionImage(i, groups.get(i), List.of(SELF))));
+            commit(MetadataRecords.partitionCreated(TOPIC, new PartitionImage(i, groups.get(i), List.of(SELF))));
         }
         runWork();
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         work.remove().run();
         Replicas replicas = instance().replicas;
         Awaitility.await()
@@ -282,8 +277,8 @@ class ReplicaLifecycleTest {
         UUID topic = new UUID(6, 6);
         RaftGroupId created = new RaftGroupId(21);
         commit(
-                new TopicCreated("new", topic, 1, new TreeMap<>()),
-                new PartitionCreated(topic, new PartitionImage(0, created, List.of(SELF))));
+                MetadataRecords.topicCreated("new", topic, 1, new TreeMap<>()),
+                MetadataRecords.partitionCreated(topic, new PartitionImage(0, created, List.of(SELF))));
         while (replicas.find(created) == null) {
             work.remove().run();
         }
@@ -307,7 +302,7 @@ class ReplicaLifecycleTest {
         instance();
         commit(topicOfTwo());
         runWork();
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         restart();
         assertNull(instance().replicas.find(MINE), "a deleted replica is not restarted");
         runWorkUntilNoTaskIsLeft();
@@ -319,7 +314,7 @@ class ReplicaLifecycleTest {
         instance();
         commit(topicOfTwo());
         runWork();
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         work.remove().run();
         Awaitility.await().until(() -> !work.isEmpty());
         instance().lifecycle.close();
@@ -335,14 +330,14 @@ class ReplicaLifecycleTest {
         instance();
         commit(topicOfTwo());
         runWork();
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         runWorkUntilNoTaskIsLeft();
         assertNull(instance().replicas.find(MINE));
         assertEquals(List.of(), restart().logs.groups());
     }
 
-    private static BrokerRegistered registered(ReplicaId broker) {
-        return new BrokerRegistered(new BrokerRegistration(
+    private static MetadataRecord registered(ReplicaId broker) {
+        return MetadataRecords.brokerRegistered(new BrokerRegistration(
                 broker.brokerId(),
                 broker.incarnation(),
                 "h:" + broker.brokerId(),
@@ -358,8 +353,8 @@ class ReplicaLifecycleTest {
         commit(topicOfTwo());
         runWork();
         commit(
-                new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())),
-                new ReassignmentStarted(MINE, List.of(OTHER.brokerId())));
+                MetadataRecords.reassignmentStarted(NOT_MINE, List.of(SELF.brokerId())),
+                MetadataRecords.reassignmentStarted(MINE, List.of(OTHER.brokerId())));
         restart();
         runWork();
         assertNotNull(instance().replicas.find(MINE), "the replica votes until its group removes it");
@@ -376,7 +371,9 @@ class ReplicaLifecycleTest {
                 instance().logs.groups().stream()
                         .map(log -> log.descriptor().initialConfiguration())
                         .toList());
-        commit(new ReplicasChanged(MINE, List.of(OTHER)), new ReplicasChanged(NOT_MINE, List.of(OTHER)));
+        commit(
+                MetadataRecords.replicasChanged(MINE, List.of(OTHER)),
+                MetadataRecords.replicasChanged(NOT_MINE, List.of(OTHER)));
         Awaitility.await().until(() -> {
             instance().lifecycle.retry();
             runWork();
@@ -397,8 +394,8 @@ class ReplicaLifecycleTest {
         commit(topicOfTwo());
         runWork();
         PartitionReplica before = instance().replicas.find(MINE);
-        commit(new ReplicasChanged(MINE, List.of(OTHER)));
-        commit(new ReassignmentStarted(MINE, List.of(SELF.brokerId())));
+        commit(MetadataRecords.replicasChanged(MINE, List.of(OTHER)));
+        commit(MetadataRecords.reassignmentStarted(MINE, List.of(SELF.brokerId())));
         runWorkUntilNoTaskIsLeft();
         assertSame(before, instance().replicas.find(MINE));
         restart();
@@ -425,10 +422,10 @@ class ReplicaLifecycleTest {
         runWork();
         UUID again = new UUID(9, 9);
         RaftGroupId newGroup = new RaftGroupId(3);
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         commit(
-                new TopicCreated("t", again, 1, new TreeMap<>()),
-                new PartitionCreated(again, new PartitionImage(0, newGroup, List.of(SELF))));
+                MetadataRecords.topicCreated("t", again, 1, new TreeMap<>()),
+                MetadataRecords.partitionCreated(again, new PartitionImage(0, newGroup, List.of(SELF))));
         Awaitility.await().until(() -> {
             instance().lifecycle.retry();
             runWork();
@@ -444,7 +441,7 @@ class ReplicaLifecycleTest {
     void deletionCancelsPendingCreation() throws IOException {
         instance();
         commit(topicOfTwo());
-        commit(new TopicDeleted(TOPIC));
+        commit(MetadataRecords.topicDeleted(TOPIC));
         runWorkUntilNoTaskIsLeft();
         assertEquals(List.of(), restart().logs.groups());
     }
@@ -460,7 +457,7 @@ class ReplicaLifecycleTest {
         image = MetadataImage.EMPTY;
         instance = null;
         assertNotNull(instance().replicas.find(MINE), "it runs, so that its partition can fail over");
-        commit(new TopicCreated("other", new UUID(6, 6), 1, new TreeMap<>()));
+        commit(MetadataRecords.topicCreated("other", new UUID(6, 6), 1, new TreeMap<>()));
         runWork();
         assertEquals(List.of(MINE), onDisk());
     }
@@ -499,11 +496,11 @@ class ReplicaLifecycleTest {
         instance();
         commit(registered(SELF), registered(OTHER));
         commit(topicOfTwo());
-        commit(new ReassignmentStarted(NOT_MINE, List.of(SELF.brokerId())));
+        commit(MetadataRecords.reassignmentStarted(NOT_MINE, List.of(SELF.brokerId())));
         runWork();
 
         caughtUp = false;
-        commit(new ReplicasChanged(NOT_MINE, List.of(OTHER)));
+        commit(MetadataRecords.replicasChanged(NOT_MINE, List.of(OTHER)));
         runWork();
         assertNotNull(instance().replicas.find(NOT_MINE), "a later entry may move it back");
 

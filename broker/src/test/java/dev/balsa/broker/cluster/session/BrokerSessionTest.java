@@ -8,7 +8,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
@@ -98,7 +98,7 @@ class BrokerSessionTest {
 
     private static MetadataImage listing(BrokerRegistration broker, long version) {
         return new ImageBuilder(MetadataImage.EMPTY)
-                .apply(new MetadataRecord.BrokerRegistered(broker))
+                .apply(MetadataRecords.brokerRegistered(broker))
                 .version(version)
                 .image();
     }

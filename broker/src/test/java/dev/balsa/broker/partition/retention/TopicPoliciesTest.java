@@ -4,11 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -38,8 +39,8 @@ class TopicPoliciesTest {
 
     private void create(String name, Map<String, String> configs) {
         apply(
-                new MetadataRecord.TopicCreated(name, ID, 1, new TreeMap<>(configs)),
-                new MetadataRecord.PartitionCreated(
+                MetadataRecords.topicCreated(name, ID, 1, new TreeMap<>(configs)),
+                MetadataRecords.partitionCreated(
                         ID, new PartitionImage(0, GROUP, List.of(new ReplicaId(1, new UUID(1, 1))))));
     }
 
@@ -49,10 +50,10 @@ class TopicPoliciesTest {
         assertEquals(Optional.empty(), policy.get());
         create("t", Map.of("retention.bytes", "77"));
         assertEquals(Optional.of(new RetentionPolicy(WEEK_MS, 77, 1 << 20, WEEK_MS)), policy.get());
-        apply(new MetadataRecord.TopicConfigured(
+        apply(MetadataRecords.topicConfigured(
                 ID, new TreeMap<>(Map.of("segment.bytes", "1048576", "segment.ms", "5", "retention.ms", "-1"))));
         assertEquals(Optional.of(new RetentionPolicy(-1, -1, 1 << 20, 5)), policy.get());
-        apply(new MetadataRecord.TopicDeleted(ID));
+        apply(MetadataRecords.topicDeleted(ID));
         assertEquals(Optional.empty(), policy.get());
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.AppendRequest;
 import dev.balsa.proto.internal.v1.EntryPart;
 import dev.balsa.proto.internal.v1.GroupMessage;
@@ -150,8 +151,7 @@ class ConnectionAcceptorTest {
         frame(PeerFrame.newBuilder()
                 .addMessages(GroupMessage.newBuilder()
                         .setGroupId(1)
-                        .setToIncarnationHigh(broker.identity.incarnation().getMostSignificantBits())
-                        .setToIncarnationLow(broker.identity.incarnation().getLeastSignificantBits())
+                        .setToIncarnation(Ids.toMessage(broker.identity.incarnation()))
                         .setAppendRequest(
                                 AppendRequest.newBuilder().setTerm(3).addEntries(ByteString.copyFrom(entry)))));
         assertEquals(Status.Code.DATA_LOSS, status().getCode());
@@ -196,8 +196,7 @@ class ConnectionAcceptorTest {
         frame(PeerFrame.newBuilder()
                 .addMessages(GroupMessage.newBuilder()
                         .setGroupId(1)
-                        .setToIncarnationHigh(broker.identity.incarnation().getMostSignificantBits())
-                        .setToIncarnationLow(broker.identity.incarnation().getLeastSignificantBits())
+                        .setToIncarnation(Ids.toMessage(broker.identity.incarnation()))
                         .setAppendRequest(AppendRequest.newBuilder().setTerm(3))));
     }
 

@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -27,10 +27,10 @@ class MoveThrottleTest {
 
     private long nowNanos;
     private MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-            .apply(new MetadataRecord.TopicCreated("t", TOPIC, 1, new TreeMap<>()))
-            .apply(new MetadataRecord.PartitionCreated(
+            .apply(MetadataRecords.topicCreated("t", TOPIC, 1, new TreeMap<>()))
+            .apply(MetadataRecords.partitionCreated(
                     TOPIC, new PartitionImage(0, GROUP, List.of(new ReplicaId(1, new UUID(1, 1))))))
-            .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL.withThrottle(1_000_000)))
+            .apply(MetadataRecords.membershipChanged(ClusterMembership.INITIAL.withThrottle(1_000_000)))
             .image();
     private final MoveThrottle throttle = new MoveThrottle(() -> image, 1, () -> nowNanos);
 
@@ -54,7 +54,7 @@ class MoveThrottleTest {
         assertFalse(throttle.appliesTo(GROUP, new ReplicaId(1, new UUID(1, 2))), "a replaced disk");
         assertFalse(throttle.appliesTo(RaftGroupId.METADATA, added));
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL))
+                .apply(MetadataRecords.membershipChanged(ClusterMembership.INITIAL))
                 .image();
         assertFalse(throttle.appliesTo(GROUP, added));
     }
@@ -64,10 +64,10 @@ class MoveThrottleTest {
         ReplicaId added = new ReplicaId(2, new UUID(2, 1));
         for (String listed : List.of("10:1", "10:1,0:1")) {
             image = new ImageBuilder(image)
-                    .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL))
-                    .apply(new MetadataRecord.ConfigsChanged(
+                    .apply(MetadataRecords.membershipChanged(ClusterMembership.INITIAL))
+                    .apply(MetadataRecords.configsChanged(
                             ConfigScope.broker(1), new TreeMap<>(Map.of(DynamicOptions.LEADER_THROTTLE, "1000000"))))
-                    .apply(new MetadataRecord.TopicConfigured(
+                    .apply(MetadataRecords.topicConfigured(
                             TOPIC, new TreeMap<>(Map.of("leader.replication.throttled.replicas", listed))))
                     .image();
             assertEquals(listed.contains(","), throttle.appliesTo(GROUP, added));

@@ -6,6 +6,7 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.StoredGroupEvent;
 import dev.balsa.proto.internal.v1.StoredMemberProfile;
 import dev.balsa.proto.internal.v1.StoredOffset;
@@ -78,8 +79,7 @@ final class GroupValueCodec {
                 .add(partition.partition()));
         List<StoredPartitions> written = new ArrayList<>();
         blocks.forEach((block, numbers) -> written.add(StoredPartitions.newBuilder()
-                .setTopicIdHigh(block.topic().getMostSignificantBits())
-                .setTopicIdLow(block.topic().getLeastSignificantBits())
+                .setTopicId(Ids.toMessage(block.topic()))
                 .setEpoch(block.epoch())
                 .addAllPartitions(numbers)
                 .build()));
@@ -95,7 +95,7 @@ final class GroupValueCodec {
     static SortedMap<PartitionKey, Long> readOwned(List<StoredPartitions> blocks) {
         SortedMap<PartitionKey, Long> partitions = new TreeMap<>();
         for (StoredPartitions block : blocks) {
-            UUID topic = new UUID(block.getTopicIdHigh(), block.getTopicIdLow());
+            UUID topic = Ids.uuid(block.getTopicId());
             for (int number : block.getPartitionsList()) {
                 partitions.put(new PartitionKey(topic, number), block.getEpoch());
             }
@@ -110,8 +110,7 @@ final class GroupValueCodec {
     static List<StoredTopic> writeTopics(SortedMap<UUID, Integer> topics) {
         List<StoredTopic> written = new ArrayList<>();
         topics.forEach((id, partitions) -> written.add(StoredTopic.newBuilder()
-                .setTopicIdHigh(id.getMostSignificantBits())
-                .setTopicIdLow(id.getLeastSignificantBits())
+                .setTopicId(Ids.toMessage(id))
                 .setPartitions(partitions)
                 .build()));
         return written;
@@ -119,8 +118,7 @@ final class GroupValueCodec {
 
     static SortedMap<UUID, Integer> readTopics(List<StoredTopic> topics) {
         SortedMap<UUID, Integer> read = new TreeMap<>();
-        topics.forEach(
-                topic -> read.put(new UUID(topic.getTopicIdHigh(), topic.getTopicIdLow()), topic.getPartitions()));
+        topics.forEach(topic -> read.put(Ids.uuid(topic.getTopicId()), topic.getPartitions()));
         return read;
     }
 
@@ -191,8 +189,7 @@ final class GroupValueCodec {
 
     static StoredOffset write(PartitionKey partition, CommittedOffset offset) {
         return StoredOffset.newBuilder()
-                .setTopicIdHigh(partition.topicId().getMostSignificantBits())
-                .setTopicIdLow(partition.topicId().getLeastSignificantBits())
+                .setTopicId(Ids.toMessage(partition.topicId()))
                 .setPartition(partition.partition())
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
@@ -205,7 +202,7 @@ final class GroupValueCodec {
     }
 
     static PartitionKey partition(StoredOffset message) {
-        return new PartitionKey(new UUID(message.getTopicIdHigh(), message.getTopicIdLow()), message.getPartition());
+        return new PartitionKey(Ids.uuid(message.getTopicId()), message.getPartition());
     }
 
     static CommittedOffset read(StoredOffset message) {

@@ -9,8 +9,7 @@ import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeHost;
@@ -119,9 +118,10 @@ final class CoordinatorFixture {
 
     static MetadataImage image(int partitions) {
         ImageBuilder image = new ImageBuilder(MetadataImage.EMPTY).version(5);
-        image.apply(new TopicCreated("t", TOPIC, 1, new TreeMap<>()));
+        image.apply(MetadataRecords.topicCreated("t", TOPIC, 1, new TreeMap<>()));
         for (int i = 0; i < partitions; i++) {
-            image.apply(new PartitionCreated(TOPIC, new PartitionImage(i, new RaftGroupId(20 + i), List.of(SELF))));
+            image.apply(MetadataRecords.partitionCreated(
+                    TOPIC, new PartitionImage(i, new RaftGroupId(20 + i), List.of(SELF))));
         }
         return image.image();
     }

@@ -20,7 +20,7 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RejectReason;
@@ -467,7 +467,7 @@ class GroupCoordinatorTest {
 
         fixture.topics.onMetadataChange(new ImageBuilder(survivor)
                 .version(9)
-                .apply(new MetadataRecord.DirectoriesFenced(List.of(new ReplicaId(7, new UUID(0, 7)))))
+                .apply(MetadataRecords.directoriesFenced(List.of(new ReplicaId(7, new UUID(0, 7)))))
                 .delta());
         fixture.tick(50);
         fixture.raft.commitAll();
