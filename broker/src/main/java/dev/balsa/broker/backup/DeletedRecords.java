@@ -1,7 +1,7 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
@@ -26,12 +26,12 @@ import java.util.stream.Collectors;
 /**
  * Evidence of the tiered records that are deleted for good.
  *
- * @param tombstones the ids of deleted topics
+ * @param deletedTopics the ids of deleted topics that may still have objects
  * @param logStarts the positive log start offsets, by Raft group id
  * @param unlisted the keys of {@link UnlistedObjects}
  */
 record DeletedRecords(
-        MetadataImage image, SortedSet<UUID> tombstones, Map<Long, Long> logStarts, Set<String> unlisted) {
+        MetadataImage image, SortedSet<UUID> deletedTopics, Map<Long, Long> logStarts, Set<String> unlisted) {
     /** Asks all replicas of tiered partitions. A broker that does not respond contributes no evidence. */
     static CompletableFuture<DeletedRecords> collect(
             MetadataImage image, GarbageCollector.LogStarts brokers, Set<String> unlisted) {
@@ -60,18 +60,18 @@ record DeletedRecords(
                 majorityLogStart(partition, byGroup.getOrDefault(group, List.of()))
                         .ifPresent(offset -> logStarts.put(group, offset));
             }
-            return new DeletedRecords(image, tombstones(image), logStarts, unlisted);
+            return new DeletedRecords(image, deletedTopics(image), logStarts, unlisted);
         });
     }
 
     boolean isEmpty() {
-        return tombstones.isEmpty() && logStarts.isEmpty() && unlisted.isEmpty();
+        return deletedTopics.isEmpty() && logStarts.isEmpty() && unlisted.isEmpty();
     }
 
     boolean contains(ObjectKeys.SegmentKey segment) {
         TopicImage topic = image.topic(segment.topicId());
         if (topic == null) {
-            return tombstones.contains(segment.topicId());
+            return deletedTopics.contains(segment.topicId());
         }
         return segment.partition() < topic.partitions().size()
                 && segment.nextOffset()
@@ -84,7 +84,7 @@ record DeletedRecords(
     }
 
     /** A restore copies objects before it creates their topic. */
-    private static SortedSet<UUID> tombstones(MetadataImage image) {
+    private static SortedSet<UUID> deletedTopics(MetadataImage image) {
         boolean isRestoring =
                 image.backups().running().filter(StoredBackupJob::hasRestore).isPresent();
         return image.tieredTopics().stream()
@@ -94,7 +94,10 @@ record DeletedRecords(
 
     /** A replica in a term before a forced recovery may hold the discarded history. */
     private static Optional<Long> majorityLogStart(PartitionImage partition, List<CommittedLogStart> replicas) {
-        int minTerm = partition.cuts().stream().mapToInt(LogCut::term).max().orElse(0);
+        int minTerm = partition.truncations().stream()
+                .mapToInt(LogTruncation::term)
+                .max()
+                .orElse(0);
         return replicas.stream()
                 .filter(replica -> replica.getTerm() >= minTerm && replica.getOffset() > 0)
                 .map(CommittedLogStart::getOffset)

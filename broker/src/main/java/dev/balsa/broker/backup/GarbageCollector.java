@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class GarbageCollector {
     /** For so long a deleted topic must have had no objects, since an abandoned upload may still arrive. */
-    static final Duration TOMBSTONE_GRACE = Duration.ofHours(1);
+    static final Duration DELETED_TOPIC_GRACE = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(GarbageCollector.class);
     private static final long MIN_RETRY_MS = 1_000;
-    private static final int MAX_REMOVED_TOMBSTONES = 1_000;
+    private static final int MAX_FORGOTTEN_TOPICS = 1_000;
     private static final int FAILURES_BEFORE_REPORT = 3;
 
     /** Asks any broker, including this one, about its replicas. Non-blocking. */
@@ -52,7 +52,7 @@ public final class GarbageCollector {
             List<StoredBackupJob> jobs,
             List<String> deletedBackups,
             List<String> unfinishedDeletions,
-            long tombstones,
+            long deletedTopics,
             long takeover,
             int fences) {}
 
@@ -63,12 +63,12 @@ public final class GarbageCollector {
     private final LogStarts logStarts;
     private final ObjectSweep backupData;
     private final ObjectSweep tiered;
-    private final ClaimKeeper claims;
+    private final OwnershipKeeper ownership;
     private final Map<UUID, Long> emptySinceNanos = new TreeMap<>();
     private @Nullable Trigger handled;
     private @Nullable Deferred deferred;
     private long countedVersion = -1;
-    private long tombstones;
+    private long deletedTopics;
     private long dueNanos;
     private long tieredKeysHash;
     private boolean hasTieredTopics;
@@ -79,7 +79,7 @@ public final class GarbageCollector {
     public GarbageCollector(BackupDependencies broker, LogStarts logStarts) {
         this.broker = broker;
         this.logStarts = logStarts;
-        this.claims = new ClaimKeeper(broker);
+        this.ownership = new OwnershipKeeper(broker);
         this.backupData = new ObjectSweep(broker, broker.objects().keys().backupData());
         this.tiered = new ObjectSweep(broker, broker.objects().keys().topics());
     }
@@ -91,19 +91,19 @@ public final class GarbageCollector {
 
     /** False while another copy of the cluster may still outbid this one. */
     public boolean mayDelete() {
-        return claims.mayCollect();
+        return ownership.mayCollect();
     }
 
     /** Starts a pass if one is due. */
     public void tick() {
-        if (broker.objects().url().isEmpty() || claims.isUpdating()) {
+        if (broker.objects().url().isEmpty() || ownership.isUpdating()) {
             return;
         }
         MetadataImage image = broker.metadata().image();
         int term = broker.controller().leadingTerm();
         if (isRunning) {
             if (term != 0 && !image.isStoreFrozen()) {
-                claims.poll(image, /* isCollecting= */ true);
+                ownership.poll(image, /* isCollecting= */ true);
             }
             return;
         }
@@ -117,7 +117,7 @@ public final class GarbageCollector {
         if (countedVersion != image.version()) {
             countedVersion = image.version();
             hasTieredTopics = image.hasTieredTopics();
-            tombstones = image.tieredTopics().stream()
+            deletedTopics = image.tieredTopics().stream()
                     .filter(id -> image.topic(id) == null)
                     .count();
         }
@@ -130,7 +130,7 @@ public final class GarbageCollector {
                 image.backups().jobs(),
                 image.backups().deleted(),
                 image.backups().deleting(),
-                tombstones,
+                deletedTopics,
                 StoreOwnership.takeover(image),
                 image.fenced().size());
         if (!trigger.equals(handled) || broker.clock().nanos() - dueNanos >= 0) {
@@ -138,9 +138,9 @@ public final class GarbageCollector {
                     || handled.term() != term
                     || handled.takeover() != trigger.takeover()
                     || handled.fences() != trigger.fences()) {
-                claims.restart(image);
+                ownership.restart(image);
             } else if (!trigger.equals(handled)) {
-                claims.onActivity();
+                ownership.onActivity();
             }
             handled = trigger;
             isRunning = true;
@@ -148,21 +148,21 @@ public final class GarbageCollector {
                     .start(() -> runPass(image))
                     .whenCompleteAsync((_, thrown) -> onPassEnded(thrown), broker.thread());
         } else {
-            claims.poll(image, /* isCollecting= */ false);
+            ownership.poll(image, /* isCollecting= */ false);
         }
     }
 
-    /** Continues if the claim cannot be written, since a full store depends on deletions. */
+    /** Continues if the ownership epoch cannot be written, since a full store depends on deletions. */
     private CompletableFuture<Void> runPass(MetadataImage start) {
-        CompletableFuture<Void> claimed = claims.update(start);
-        return claimed.thenCompose(_ -> markEndOfManifests())
+        CompletableFuture<Void> renewed = ownership.update(start);
+        return renewed.thenCompose(_ -> markEndOfManifests())
                 .exceptionally(_ -> null)
                 .thenCompose(_ ->
                         broker.thread().inBatches(start.backups().deleting(), 1, new BackupRemoval(broker)::remove))
                 .thenCompose(_ -> new StoreOwnership(broker).requireMayDelete())
-                .thenCompose(image -> claims.mayCollect()
-                        ? CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)
-                        : claimed);
+                .thenCompose(image -> ownership.mayCollect()
+                        ? CompletableFuture.allOf(collectBackups(image), collectTiered(image), renewed)
+                        : renewed);
     }
 
     /** A sweep needs this object, and may first be due when the store is full. */
@@ -214,7 +214,7 @@ public final class GarbageCollector {
             // The metadata does not show the uploads of tiered segments.
             if (tieredKeysHash != unlisted.keysHash()) {
                 tieredKeysHash = unlisted.keysHash();
-                claims.onActivity();
+                ownership.onActivity();
             }
             return keys;
         });
@@ -230,28 +230,28 @@ public final class GarbageCollector {
     }
 
     private CompletableFuture<Void> sweep(DeletedRecords records) {
-        Set<UUID> empty = new TreeSet<>(records.tombstones());
+        Set<UUID> empty = new TreeSet<>(records.deletedTopics());
         return tiered.run(records.image(), key -> {
                     Optional<ObjectKeys.SegmentKey> segment = ObjectKeys.SegmentKey.parse(key);
                     segment.ifPresent(found -> empty.remove(found.topicId()));
                     return segment.filter(records::contains).isPresent()
                             || records.unlisted().contains(key);
                 })
-                .thenCompose(_ -> expireTombstones(empty));
+                .thenCompose(_ -> forgetEmptyTopics(empty));
     }
 
-    private CompletableFuture<Void> expireTombstones(Set<UUID> empty) {
+    private CompletableFuture<Void> forgetEmptyTopics(Set<UUID> empty) {
         long nowNanos = broker.clock().nanos();
         emptySinceNanos.keySet().retainAll(empty);
         empty.forEach(id -> emptySinceNanos.putIfAbsent(id, nowNanos));
         List<UUID> expired = emptySinceNanos.entrySet().stream()
-                .filter(since -> nowNanos - since.getValue() >= TOMBSTONE_GRACE.toNanos())
+                .filter(since -> nowNanos - since.getValue() >= DELETED_TOPIC_GRACE.toNanos())
                 .map(Map.Entry::getKey)
-                .limit(MAX_REMOVED_TOMBSTONES)
+                .limit(MAX_FORGOTTEN_TOPICS)
                 .toList();
         return expired.isEmpty()
                 ? CompletableFuture.completedFuture(null)
-                : broker.submit(new ControllerCommand.RemoveTombstones(expired));
+                : broker.submit(new ControllerCommand.ForgetDeletedTopics(expired));
     }
 
     private void onPassEnded(@Nullable Throwable thrown) {
@@ -275,6 +275,6 @@ public final class GarbageCollector {
                 problem = Optional.of(BackupHealth.warning(StoreMaintenanceHealth.OBJECTS_NOT_DELETED, message));
             }
         }
-        dueNanos = broker.clock().nanos() + claims.limitDelayNanos(TimeUnit.MILLISECONDS.toNanos(delayMs));
+        dueNanos = broker.clock().nanos() + ownership.limitDelayNanos(TimeUnit.MILLISECONDS.toNanos(delayMs));
     }
 }

@@ -7,7 +7,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.StoreClaim;
+import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.common.error.ErrorReason;
@@ -23,30 +23,30 @@ import java.util.stream.Stream;
 
 /**
  * Keeps a copy of the cluster's data directories, which has the same cluster id, from deleting the original's objects.
- * The active controller commits a claim with the next sequence number, and then writes it to the store. A cluster that
- * finds a claim ahead of its metadata is not the owner. The claims overwrite two objects in turn, so they need neither
- * listings nor deletions. Thread-safe; futures complete on the control thread.
+ * The active controller commits an ownership epoch with the next sequence number, and then writes it to the store. A
+ * cluster that finds an epoch ahead of its metadata is not the owner. The epochs overwrite two objects alternately, so
+ * they need neither listings nor deletions. Thread-safe; futures complete on the control thread.
  */
 record StoreOwnership(BackupDependencies broker) {
-    private static final Pattern CLAIM = Pattern.compile("((\\d{1,18}) (-?\\d{1,19})) (-?\\d{1,10})\n");
-    private static final int MAX_CLAIM_BYTES = 64;
+    private static final Pattern EPOCH = Pattern.compile("((\\d{1,18}) (-?\\d{1,19})) (-?\\d{1,10})\n");
+    private static final int MAX_EPOCH_BYTES = 64;
 
     private record Stored(long sequence, long token) {}
 
-    /** @param other the highest sequence number of the claims in the store that are not the metadata's; 0 if none */
+    /** @param other the highest sequence number of the epochs in the store that are not the metadata's; 0 if none */
     private record Checked(MetadataImage image, boolean isPublished, long other) {
         boolean isOwner() {
-            return other < image.storeClaim().sequence() || other <= takeover(image);
+            return other < image.ownershipEpoch().sequence() || other <= takeover(image);
         }
     }
 
-    /** Whether a forced recovery has happened since the last claim. The original may still be running then. */
+    /** Whether a forced recovery has happened since the last epoch. The original may still be running then. */
     static boolean isOnProbation(MetadataImage image) {
-        StoreClaim claim = image.storeClaim();
-        return claim.fencedDirectories() != image.fenced().size() && takeover(image) < claim.sequence();
+        OwnershipEpoch epoch = image.ownershipEpoch();
+        return epoch.fencedDirectories() != image.fenced().size() && takeover(image) < epoch.sequence();
     }
 
-    /** The operator has overruled the claims up to this sequence number. */
+    /** The operator has overruled the epochs up to this sequence number. */
     static long takeover(MetadataImage image) {
         return Long.parseLong(
                 image.configs(ConfigScope.CLUSTER).getOrDefault(DynamicOptions.STORE_TAKEOVER.name(), "0"));
@@ -74,21 +74,21 @@ record StoreOwnership(BackupDependencies broker) {
     }
 
     /**
-     * Makes sure that the store has this cluster's claim. It advances only from a claim that is in the store, so a
+     * Makes sure that the store has this cluster's epoch. It advances only from an epoch that is in the store, so a
      * cluster that cannot write does not overtake another. Returns whether it has overruled another cluster.
      *
-     * @param advances whether to make a new claim
-     * @param overrules whether to outbid a newer claim instead of failing
+     * @param advances whether to start a new epoch
+     * @param overrules whether to overrule a newer epoch instead of failing
      */
     CompletableFuture<Boolean> renew(boolean advances, boolean overrules) {
         return check(overrules).thenCompose(checked -> {
             MetadataImage image = checked.image();
-            StoreClaim claim = image.storeClaim();
-            var next = new StoreClaim(
-                    Math.max(checked.other(), Math.max(claim.sequence(), takeover(image))) + 1,
+            OwnershipEpoch epoch = image.ownershipEpoch();
+            var next = new OwnershipEpoch(
+                    Math.max(checked.other(), Math.max(epoch.sequence(), takeover(image))) + 1,
                     broker.ids().get().getLeastSignificantBits(),
                     image.fenced().size());
-            boolean isNew = claim.sequence() <= takeover(image)
+            boolean isNew = epoch.sequence() <= takeover(image)
                     || isOnProbation(image)
                     || !checked.isOwner()
                     || (advances && checked.isPublished());
@@ -96,54 +96,55 @@ record StoreOwnership(BackupDependencies broker) {
                 return CompletableFuture.completedFuture(false);
             }
             return (isNew
-                            ? broker.submit(new ControllerCommand.ClaimStore(next))
+                            ? broker.submit(new ControllerCommand.AdvanceOwnership(next))
                             : CompletableFuture.completedFuture(null))
                     .thenCompose(_ -> broker.readImage())
-                    .thenCompose(after -> publish(after.storeClaim()))
+                    .thenCompose(after -> publish(after.ownershipEpoch()))
                     .thenApply(_ -> !checked.isOwner());
         });
     }
 
-    private CompletableFuture<StoreClaim> publish(StoreClaim claim) {
-        String text = claim.sequence() + " " + claim.token();
+    private CompletableFuture<OwnershipEpoch> publish(OwnershipEpoch epoch) {
+        String text = epoch.sequence() + " " + epoch.token();
         byte[] content = (text + " " + checksum(text) + "\n").getBytes(StandardCharsets.US_ASCII);
         return broker.store(ObjectStorage.Pool.CONTROL, store -> {
-            store.put(broker.objects().keys().claim(claim.sequence()), content);
-            return claim;
+            store.put(broker.objects().keys().ownershipEpoch(epoch.sequence()), content);
+            return epoch;
         });
     }
 
-    /** Reads the store first, so that the metadata has every claim of its own that the store has. */
+    /** Reads the store first, so that the metadata has every epoch of its own that the store has. */
     private CompletableFuture<Checked> check(boolean overrules) {
         return broker.store(
                         ObjectStorage.Pool.CONTROL,
                         store -> Stream.of(read(store, 0), read(store, 1))
                                 .flatMap(Optional::stream)
                                 .toList())
-                .thenCompose(claims -> broker.readImage().thenCompose(image -> {
+                .thenCompose(epochs -> broker.readImage().thenCompose(image -> {
                     var own = new Stored(
-                            image.storeClaim().sequence(), image.storeClaim().token());
-                    long other = claims.stream()
-                            .filter(claim -> !claim.equals(own))
+                            image.ownershipEpoch().sequence(),
+                            image.ownershipEpoch().token());
+                    long other = epochs.stream()
+                            .filter(epoch -> !epoch.equals(own))
                             .mapToLong(Stored::sequence)
                             .max()
                             .orElse(0);
-                    var checked = new Checked(image, claims.contains(own), other);
+                    var checked = new Checked(image, epochs.contains(own), other);
                     return checked.isOwner() || overrules
                             ? CompletableFuture.completedFuture(checked)
                             : Futures.failed(notOwner(other));
                 }));
     }
 
-    /** Returns empty for a claim that is missing, or corrupt in three reads; the next claim overwrites it. Blocks. */
+    /** Returns empty for an epoch that is missing, or corrupt in three reads; the next epoch overwrites it. Blocks. */
     private Optional<Stored> read(ObjectStore store, int slot) throws IOException {
-        String key = broker.objects().keys().claim(slot);
+        String key = broker.objects().keys().ownershipEpoch(slot);
         for (int attempt = 0; attempt < 3; attempt++) {
             try {
-                Matcher claim = CLAIM.matcher(
-                        new String(StoredObjects.get(store, key, 0, MAX_CLAIM_BYTES), StandardCharsets.US_ASCII));
-                if (claim.matches() && claim.group(4).equals(checksum(claim.group(1)))) {
-                    return Optional.of(new Stored(Long.parseLong(claim.group(2)), Long.parseLong(claim.group(3))));
+                Matcher epoch = EPOCH.matcher(
+                        new String(StoredObjects.get(store, key, 0, MAX_EPOCH_BYTES), StandardCharsets.US_ASCII));
+                if (epoch.matches() && epoch.group(4).equals(checksum(epoch.group(1)))) {
+                    return Optional.of(new Stored(Long.parseLong(epoch.group(2)), Long.parseLong(epoch.group(3))));
                 }
             } catch (ObjectStoreException e) {
                 if (e.kind() == ObjectStoreException.Kind.NOT_FOUND) {

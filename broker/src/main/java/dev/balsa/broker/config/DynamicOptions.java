@@ -26,7 +26,7 @@ public final class DynamicOptions {
             "object.store.takeover",
             ConfigType.longNumber(0, 1L << 50),
             "0",
-            "Takes the cluster's objects over from a stopped copy of the cluster whose last claim has at most this number.");
+            "Takes the cluster's objects over from a stopped copy of the cluster whose last ownership epoch has at most this number.");
 
     public static final ConfigKey<Boolean> STORE_FROZEN = new ConfigKey<>(
             "object.store.frozen",

@@ -21,8 +21,8 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -63,7 +63,7 @@ final class CommandEvaluator {
      * @throws FailureException if the command is rejected; nothing changes
      */
     CommandDecision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
-        CommandDecision decision = TombstoneControl.track(image, decide(image, command));
+        CommandDecision decision = TieredTopicControl.track(image, decide(image, command));
         if (decision.result() instanceof CommandResult.TopicChanged changed) {
             TieringOptions.check(image, changed.topic(), settings.hasObjectStore());
         }
@@ -115,11 +115,11 @@ final class CommandEvaluator {
                                 false,
                                 alter.validateOnly()));
             case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, alter);
-            case ControllerCommand.RemoveTombstones remove -> TombstoneControl.remove(remove.topicIds());
-            case ControllerCommand.ClaimStore(StoreClaim claim) ->
+            case ControllerCommand.ForgetDeletedTopics remove -> TieredTopicControl.remove(remove.topicIds());
+            case ControllerCommand.AdvanceOwnership(OwnershipEpoch epoch) ->
                 new CommandDecision(
-                        claim.sequence() > image.storeClaim().sequence()
-                                ? List.of(MetadataRecords.storeClaimed(claim))
+                        epoch.sequence() > image.ownershipEpoch().sequence()
+                                ? List.of(MetadataRecords.ownershipAdvanced(epoch))
                                 : List.of(),
                         new CommandResult.ClusterChanged());
             case ControllerCommand.CreateQueue create -> QueueControl.create(image, create, topicIds, live);
@@ -137,11 +137,11 @@ final class CommandEvaluator {
                         new RestoreControl(image, settings, live, unregistered(image)).decide(restore.request()),
                         new CommandResult.ClusterChanged());
             case FenceDirectories fence -> fence(image, fence.directories());
-            case ControllerCommand.CutPartitions cut ->
+            case ControllerCommand.RecordTruncations request ->
                 new CommandDecision(
-                        cut.cuts().entrySet().stream()
-                                .filter(one -> image.lacksCut(one.getKey(), one.getValue()))
-                                .map(one -> MetadataRecords.partitionCut(one.getKey(), one.getValue()))
+                        request.truncations().entrySet().stream()
+                                .filter(one -> image.lacksTruncation(one.getKey(), one.getValue()))
+                                .map(one -> MetadataRecords.partitionTruncated(one.getKey(), one.getValue()))
                                 .toList(),
                         new CommandResult.ClusterChanged());
             case ControllerCommand.ChangeMembership change -> {

@@ -5,9 +5,9 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.DeadLetterOwner;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.StoreClaim;
+import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
@@ -101,11 +101,11 @@ public sealed interface ControllerCommand {
     /** Skips unknown ids, so that a repeated command never deletes a newer queue. */
     record DeleteQueues(List<Long> queueIds) implements ControllerCommand {}
 
-    /** Has no effect unless the claim is newer than the current one. */
-    record ClaimStore(StoreClaim claim) implements ControllerCommand {}
+    /** Has no effect unless the ownership epoch is newer than the current one. */
+    record AdvanceOwnership(OwnershipEpoch epoch) implements ControllerCommand {}
 
     /** Forgets deleted topics that have no tiered objects left. */
-    record RemoveTombstones(List<UUID> topicIds) implements ControllerCommand {}
+    record ForgetDeletedTopics(List<UUID> topicIds) implements ControllerCommand {}
 
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}
 
@@ -165,10 +165,10 @@ public sealed interface ControllerCommand {
         }
     }
 
-    /** Records where a recovery continues partitions. Skips those that are deleted or already have the cut. */
-    record CutPartitions(SortedMap<RaftGroupId, LogCut> cuts) implements ControllerCommand {
-        public CutPartitions {
-            cuts = Collections.unmodifiableSortedMap(new TreeMap<>(cuts));
+    /** Records where a recovery continues partitions. Skips those that are deleted or already have the truncation. */
+    record RecordTruncations(SortedMap<RaftGroupId, LogTruncation> truncations) implements ControllerCommand {
+        public RecordTruncations {
+            truncations = Collections.unmodifiableSortedMap(new TreeMap<>(truncations));
         }
     }
 

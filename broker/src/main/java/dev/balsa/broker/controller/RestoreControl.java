@@ -76,7 +76,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                                         /* count= */ 1,
                                         /* brokerId= */ -1)))
                         .toList();
-            case RestoreRequest.ClaimObjects(UUID id) ->
+            case RestoreRequest.TrackTieredTopic(UUID id) ->
                 image.tieredTopics().contains(id) ? List.of() : List.of(MetadataRecords.tieredTopicChanged(id, false));
             case RestoreRequest.Finish() ->
                 image.backups().runningRestore().stream().flatMap(this::keep).toList();

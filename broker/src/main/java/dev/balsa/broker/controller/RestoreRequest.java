@@ -59,7 +59,7 @@ public sealed interface RestoreRequest {
     record ResetProducers(long nextProducerId) implements RestoreRequest {}
 
     /** Makes the garbage collector responsible for the tiered objects of a topic that may never be created. */
-    record ClaimObjects(UUID topicId) implements RestoreRequest {}
+    record TrackTieredTopic(UUID topicId) implements RestoreRequest {}
 
     /** Keeps the topics of the running restore. Must share its entry with the end of the job. */
     record Finish() implements RestoreRequest {}

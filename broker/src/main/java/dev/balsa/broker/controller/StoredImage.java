@@ -61,7 +61,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final int FENCED = 2;
     private static final int MEMBERSHIP = 3;
     private static final int BACKUPS = 4;
-    private static final int STORE_CLAIM = 5;
+    private static final int OWNERSHIP_EPOCH = 5;
 
     /** Key prefix of replica tasks. */
     private static final byte TASKS = 1;
@@ -114,10 +114,10 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                     StateKeys.row(GROUP, CLUSTER, MEMBERSHIP),
                     MetadataRecords.membershipChanged(after.membership()).toByteArray());
         }
-        if (!before.storeClaim().equals(after.storeClaim())) {
+        if (!before.ownershipEpoch().equals(after.ownershipEpoch())) {
             rows.write(
-                    StateKeys.row(GROUP, CLUSTER, STORE_CLAIM),
-                    MetadataRecords.storeClaimed(after.storeClaim()).toByteArray());
+                    StateKeys.row(GROUP, CLUSTER, OWNERSHIP_EPOCH),
+                    MetadataRecords.ownershipAdvanced(after.ownershipEpoch()).toByteArray());
         }
         if (!before.tieredTopics().equals(after.tieredTopics())) {
             before.tieredTopics().stream()
@@ -262,7 +262,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.membership(),
                 cluster.backups(),
                 cluster.tieredTopics(),
-                cluster.storeClaim(),
+                cluster.ownershipEpoch(),
                 cluster.security(),
                 cluster.queues(),
                 cluster.dynamicConfigs());

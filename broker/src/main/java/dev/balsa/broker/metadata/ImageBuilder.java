@@ -4,7 +4,7 @@ import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.PartitionCreated;
-import dev.balsa.proto.internal.v1.PartitionCut;
+import dev.balsa.proto.internal.v1.PartitionTruncated;
 import dev.balsa.proto.internal.v1.ProducerIdsAllocated;
 import dev.balsa.proto.internal.v1.ReassignmentStarted;
 import dev.balsa.proto.internal.v1.ReplicasChanged;
@@ -54,7 +54,7 @@ public final class ImageBuilder {
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
     private BackupState backups;
-    private StoreClaim storeClaim;
+    private OwnershipEpoch ownershipEpoch;
     private NavigableSet<UUID> tieredTopics;
     private SecurityImage security;
     private QueuesImage queues;
@@ -79,7 +79,7 @@ public final class ImageBuilder {
         this.fenced = base.fenced();
         this.membership = base.membership();
         this.backups = base.backups();
-        this.storeClaim = base.storeClaim();
+        this.ownershipEpoch = base.ownershipEpoch();
         this.tieredTopics = base.tieredTopics();
         this.security = base.security();
         this.queues = base.queues();
@@ -113,7 +113,7 @@ public final class ImageBuilder {
             case PARTITION_CREATED -> applyPartition(record.getPartitionCreated());
             case REASSIGNMENT_STARTED -> applyReassignment(record.getReassignmentStarted());
             case REPLICAS_CHANGED -> applyReplicas(record.getReplicasChanged());
-            case PARTITION_CUT -> applyCut(record.getPartitionCut());
+            case PARTITION_TRUNCATED -> applyTruncation(record.getPartitionTruncated());
             case CONFIGS_CHANGED ->
                 applyDynamicConfigs(
                         ConfigScope.of(record.getConfigsChanged()),
@@ -130,7 +130,7 @@ public final class ImageBuilder {
             case RESTORE_FINISHED ->
                 applyRestoreFinished(Ids.uuid(record.getRestoreFinished().getTopicId()));
             case TIERED_TOPIC_CHANGED -> applyTiered(record.getTieredTopicChanged());
-            case STORE_CLAIMED -> storeClaim = StoreClaim.of(record.getStoreClaimed());
+            case OWNERSHIP_ADVANCED -> ownershipEpoch = OwnershipEpoch.of(record.getOwnershipAdvanced());
             case QUEUE_CREATED ->
                 queuesToChange().put(record.getQueueCreated().getQueueId(), QueueImage.of(record.getQueueCreated()));
             case QUEUE_DELETED ->
@@ -163,7 +163,7 @@ public final class ImageBuilder {
                 membership,
                 backups,
                 tieredTopics,
-                storeClaim,
+                ownershipEpoch,
                 security,
                 queues,
                 configs);
@@ -314,9 +314,9 @@ public final class ImageBuilder {
         }
     }
 
-    private void applyCut(PartitionCut record) {
+    private void applyTruncation(PartitionTruncated record) {
         PartitionAssignment before = partitionOf(new RaftGroupId(record.getGroupId()));
-        change(before, before.partition().withCut(LogCut.of(record.getCut())));
+        change(before, before.partition().withTruncation(LogTruncation.of(record.getTruncation())));
     }
 
     private void change(PartitionAssignment before, PartitionImage partition) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
  * @param backups backup and restore jobs
- * @param tieredTopics the ids of topics that may have tiered objects. An id without a topic is a tombstone,
+ * @param tieredTopics the ids of topics that may have tiered objects. An id without a topic is that of a deleted topic,
  *     unless a restore is running.
  * @param security users, ACLs and quotas
  * @param dynamicConfigs the run-time options of the brokers and groups that have any
@@ -50,7 +50,7 @@ public record MetadataImage(
         ClusterMembership membership,
         BackupState backups,
         NavigableSet<UUID> tieredTopics,
-        StoreClaim storeClaim,
+        OwnershipEpoch ownershipEpoch,
         SecurityImage security,
         QueuesImage queues,
         NavigableMap<ConfigScope, SortedMap<String, String>> dynamicConfigs) {
@@ -69,7 +69,7 @@ public record MetadataImage(
             ClusterMembership.INITIAL,
             BackupState.INITIAL,
             Collections.emptyNavigableSet(),
-            StoreClaim.NONE,
+            OwnershipEpoch.NONE,
             SecurityImage.EMPTY,
             QueuesImage.EMPTY,
             Collections.emptyNavigableMap());
@@ -100,10 +100,10 @@ public record MetadataImage(
         return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered);
     }
 
-    /** Whether the partition exists, and has no record of this cut yet. */
-    public boolean lacksCut(RaftGroupId group, LogCut cut) {
+    /** Whether the partition exists, and has no record of this truncation yet. */
+    public boolean lacksTruncation(RaftGroupId group, LogTruncation truncation) {
         PartitionAssignment assignment = partition(group);
-        return assignment != null && !assignment.partition().hasCut(cut);
+        return assignment != null && !assignment.partition().hasTruncation(truncation);
     }
 
     /** Whether the image includes the first registration of a broker, which sets the feature level. */

@@ -7,14 +7,14 @@ import dev.balsa.proto.internal.v1.ConfigsChanged;
 import dev.balsa.proto.internal.v1.DirectoriesFenced;
 import dev.balsa.proto.internal.v1.FeatureLevelRaised;
 import dev.balsa.proto.internal.v1.MetadataRecord;
-import dev.balsa.proto.internal.v1.PartitionCut;
+import dev.balsa.proto.internal.v1.OwnershipAdvanced;
+import dev.balsa.proto.internal.v1.PartitionTruncated;
 import dev.balsa.proto.internal.v1.ProducerIdsAllocated;
 import dev.balsa.proto.internal.v1.QueueDeleted;
 import dev.balsa.proto.internal.v1.ReassignmentStarted;
 import dev.balsa.proto.internal.v1.ReplicasChanged;
 import dev.balsa.proto.internal.v1.ReplicationFactorChanged;
 import dev.balsa.proto.internal.v1.RestoreFinished;
-import dev.balsa.proto.internal.v1.StoreClaimed;
 import dev.balsa.proto.internal.v1.TieredTopicChanged;
 import dev.balsa.proto.internal.v1.TopicConfigured;
 import dev.balsa.proto.internal.v1.TopicCreated;
@@ -100,10 +100,11 @@ public final class MetadataRecords {
                 .build();
     }
 
-    public static MetadataRecord partitionCut(RaftGroupId group, LogCut cut) {
+    public static MetadataRecord partitionTruncated(RaftGroupId group, LogTruncation truncation) {
         return MetadataRecord.newBuilder()
-                .setPartitionCut(
-                        PartitionCut.newBuilder().setGroupId(group.value()).setCut(cut.toMessage()))
+                .setPartitionTruncated(PartitionTruncated.newBuilder()
+                        .setGroupId(group.value())
+                        .setTruncation(truncation.toMessage()))
                 .build();
     }
 
@@ -167,12 +168,12 @@ public final class MetadataRecords {
                 .build();
     }
 
-    public static MetadataRecord storeClaimed(StoreClaim claim) {
+    public static MetadataRecord ownershipAdvanced(OwnershipEpoch epoch) {
         return MetadataRecord.newBuilder()
-                .setStoreClaimed(StoreClaimed.newBuilder()
-                        .setSequence(claim.sequence())
-                        .setToken(claim.token())
-                        .setFencedDirectories(claim.fencedDirectories()))
+                .setOwnershipAdvanced(OwnershipAdvanced.newBuilder()
+                        .setSequence(epoch.sequence())
+                        .setToken(epoch.token())
+                        .setFencedDirectories(epoch.fencedDirectories()))
                 .build();
     }
 
@@ -214,7 +215,8 @@ public final class MetadataRecords {
                     checkGroupId(record.getReassignmentStarted().getGroupId());
                 case REPLICAS_CHANGED ->
                     checkGroupId(record.getReplicasChanged().getGroupId());
-                case PARTITION_CUT -> checkGroupId(record.getPartitionCut().getGroupId());
+                case PARTITION_TRUNCATED ->
+                    checkGroupId(record.getPartitionTruncated().getGroupId());
                 case CONFIGS_CHANGED -> ConfigScope.of(record.getConfigsChanged());
                 case SECURITY_CHANGED -> SecurityRecordCodec.decode(record.getSecurityChanged());
                 case TYPE_NOT_SET ->

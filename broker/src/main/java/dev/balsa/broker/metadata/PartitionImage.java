@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param target broker ids of an ongoing reassignment, otherwise empty
  * @param leaving replicas that a superseded reassignment may have promoted; kept until the leader reports its voters
  * @param assignmentEpoch incremented whenever a reassignment starts or completes; at least 1 after a restore
- * @param cuts the forced recoveries of this partition, at most one per term
+ * @param truncations the forced recoveries of this partition, at most one per term
  * @param restoreSource the backup from which {@code replicas} build their logs, until a majority has done so
  */
 public record PartitionImage(
@@ -29,13 +29,13 @@ public record PartitionImage(
         List<Integer> target,
         List<ReplicaId> leaving,
         int assignmentEpoch,
-        List<LogCut> cuts,
+        List<LogTruncation> truncations,
         Optional<RestoreSource> restoreSource) {
     public PartitionImage {
         replicas = List.copyOf(replicas);
         target = List.copyOf(target);
         leaving = List.copyOf(leaving);
-        cuts = List.copyOf(cuts);
+        truncations = List.copyOf(truncations);
     }
 
     /** Creates a partition with its initial assignment. */
@@ -45,7 +45,7 @@ public record PartitionImage(
 
     public PartitionImage withRestoreSource(RestoreSource source) {
         return new PartitionImage(
-                partition, group, replicas, target, leaving, assignmentEpoch, cuts, Optional.of(source));
+                partition, group, replicas, target, leaving, assignmentEpoch, truncations, Optional.of(source));
     }
 
     /** Ends the initial assignment, so that a replica that has not been restored joins without a configuration. */
@@ -59,7 +59,7 @@ public record PartitionImage(
                         target,
                         leaving,
                         Math.max(1, assignmentEpoch),
-                        cuts,
+                        truncations,
                         Optional.empty());
     }
 
@@ -73,27 +73,28 @@ public record PartitionImage(
         List<ReplicaId> others = new ArrayList<>(placed);
         others.removeAll(replicas);
         return new PartitionImage(
-                partition, group, replicas, brokers, others, assignmentEpoch + 1, cuts, restoreSource);
+                partition, group, replicas, brokers, others, assignmentEpoch + 1, truncations, restoreSource);
     }
 
     PartitionImage withReplicas(List<ReplicaId> voters) {
         return new PartitionImage(
-                partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, cuts, Optional.empty());
+                partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, truncations, Optional.empty());
     }
 
-    PartitionImage withCut(LogCut cut) {
-        if (hasCut(cut)) {
+    PartitionImage withTruncation(LogTruncation truncation) {
+        if (hasTruncation(truncation)) {
             return this;
         }
-        List<LogCut> all = new ArrayList<>(cuts);
-        all.removeIf(known -> known.term() == cut.term());
-        all.add(cut);
+        List<LogTruncation> all = new ArrayList<>(truncations);
+        all.removeIf(known -> known.term() == truncation.term());
+        all.add(truncation);
         return new PartitionImage(partition, group, replicas, target, leaving, assignmentEpoch, all, restoreSource);
     }
 
-    /** Whether this cut, or one of the same recovery at a lower offset, is recorded. */
-    public boolean hasCut(LogCut cut) {
-        return cuts.stream().anyMatch(known -> known.term() == cut.term() && known.endOffset() <= cut.endOffset());
+    /** Whether this truncation, or one of the same recovery at a lower offset, is recorded. */
+    public boolean hasTruncation(LogTruncation truncation) {
+        return truncations.stream()
+                .anyMatch(known -> known.term() == truncation.term() && known.endOffset() <= truncation.endOffset());
     }
 
     /** Returns the target brokers during a reassignment, otherwise the current ones, in order of leader preference. */
@@ -140,8 +141,8 @@ public record PartitionImage(
                 Ids.replicas(message.getReplicasList()),
                 message.getTargetList(),
                 Ids.replicas(message.getLeavingList()),
-                message.getDecisions(),
-                message.getCutsList().stream().map(LogCut::of).toList(),
+                message.getAssignmentEpoch(),
+                message.getTruncationsList().stream().map(LogTruncation::of).toList(),
                 message.hasRestoreSource()
                         ? Optional.of(new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()))
                         : Optional.empty());
@@ -155,8 +156,8 @@ public record PartitionImage(
                 .addAllReplicas(Ids.toMessages(replicas))
                 .addAllTarget(target)
                 .addAllLeaving(Ids.toMessages(leaving))
-                .setDecisions(assignmentEpoch);
-        cuts.forEach(cut -> message.addCuts(cut.toMessage()));
+                .setAssignmentEpoch(assignmentEpoch);
+        truncations.forEach(truncation -> message.addTruncations(truncation.toMessage()));
         restoreSource.ifPresent(source -> message.getRestoreSourceBuilder()
                 .setKey(source.key())
                 .setSizeBytes(source.sizeBytes())

@@ -101,8 +101,8 @@ public record ObjectKeys(String clusterId) {
     }
 
     /** One of the two objects, used in turn, by which a cluster notices copies of itself. */
-    public String claim(long sequence) {
-        return markers() + "claims/" + sequence % 2;
+    public String ownershipEpoch(long sequence) {
+        return markers() + "ownership/" + sequence % 2;
     }
 
     /** An object that sorts after the second copies of the manifests. A listing without it has ended early. */

@@ -14,11 +14,11 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.testing.ManualClock;
@@ -119,8 +119,9 @@ class GarbageCollectorTest {
         @Override
         public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
             switch (command) {
-                case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(MetadataRecords.storeClaimed(claim));
-                case ControllerCommand.RemoveTombstones(List<UUID> ids) ->
+                case ControllerCommand.AdvanceOwnership(OwnershipEpoch epoch) ->
+                    commit(MetadataRecords.ownershipAdvanced(epoch));
+                case ControllerCommand.ForgetDeletedTopics(List<UUID> ids) ->
                     ids.forEach(id -> commit(MetadataRecords.tieredTopicChanged(id, true)));
                 case ControllerCommand.ChangeBackups backups ->
                     change(assertDoesNotThrow(() -> backups.change().apply(image)));
@@ -166,7 +167,7 @@ class GarbageCollectorTest {
 
     @Test
     void ignoresReplicasFromBeforeAForcedRecovery() {
-        cluster.commit(MetadataRecords.partitionCut(GROUP, new LogCut(2, 5)));
+        cluster.commit(MetadataRecords.partitionTruncated(GROUP, new LogTruncation(2, 5)));
         cluster.logStarts = List.of(30, 30, 30);
         cluster.runAfter(0);
         assertSegments(0, 10, 20);
@@ -214,7 +215,7 @@ class GarbageCollectorTest {
         List<String> reads = new ArrayList<>();
         store.setFaults(call -> {
             if (call.operation() == MemoryObjectStore.Operation.GET
-                    && !call.key().contains("/claims/")) {
+                    && !call.key().contains("/ownership/")) {
                 reads.add(call.key());
             }
             return MemoryObjectStore.Outcome.SUCCEED;
@@ -288,13 +289,13 @@ class GarbageCollectorTest {
     }
 
     @Test
-    void aLongPassKeepsRenewingTheClaim() throws IOException {
+    void aLongPassKeepsRenewingOwnership() throws IOException {
         cluster.runAfter(0);
         for (int i = 3; i < 400; i++) {
             put(segment(TOPIC, 10L * i));
         }
         cluster.logStarts = List.of(3_990, 3_990, 3_990);
-        long before = cluster.image.storeClaim().sequence();
+        long before = cluster.image.ownershipEpoch().sequence();
 
         for (int step = 0; step < 100; step++) {
             clock.advanceMs(INTERVAL_MS / 20);
@@ -302,11 +303,11 @@ class GarbageCollectorTest {
             objects.step();
         }
 
-        assertTrue(cluster.image.storeClaim().sequence() >= before + 3);
+        assertTrue(cluster.image.ownershipEpoch().sequence() >= before + 3);
     }
 
     @Test
-    void aTombstoneOutlastsLateUploadsAndSparesOtherIds() throws IOException {
+    void aDeletedTopicOutlastsLateUploadsAndSparesOtherIds() throws IOException {
         String unknown = put(segment(new UUID(2, 2), 0)).getKey();
         for (int i = 0; i < 1_500; i++) {
             put(segment(TOPIC, 10L * i));
@@ -316,12 +317,12 @@ class GarbageCollectorTest {
         assertEquals(List.of(unknown), stored(keys.topics()));
         cluster.runAfter(INTERVAL_MS);
         put(segment(TOPIC, 30));
-        cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis());
+        cluster.runAfter(GarbageCollector.DELETED_TOPIC_GRACE.toMillis());
         cluster.runAfter(INTERVAL_MS);
         assertEquals(List.of(unknown), stored(keys.topics()));
         assertEquals(Set.of(TOPIC), cluster.image.tieredTopics());
 
-        cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis());
+        cluster.runAfter(GarbageCollector.DELETED_TOPIC_GRACE.toMillis());
         assertEquals(Set.of(), cluster.image.tieredTopics());
     }
 
@@ -345,7 +346,7 @@ class GarbageCollectorTest {
         cluster.logStarts = List.of(30, 30, 30);
         cluster.runAfter(INTERVAL_MS);
         assertSegments();
-        assertEquals(2, cluster.image.storeClaim().sequence());
+        assertEquals(2, cluster.image.ownershipEpoch().sequence());
     }
 
     @Test
@@ -378,8 +379,8 @@ class GarbageCollectorTest {
         var copy = new Cluster(cluster.image);
         copy.commit(MetadataRecords.topicDeleted(TOPIC));
         runTogether(30, cluster);
-        assertEquals(2, cluster.image.storeClaim().sequence(), "one claim at the start, and one for the segments");
-        copy.commit(MetadataRecords.storeClaimed(cluster.image.storeClaim()));
+        assertEquals(2, cluster.image.ownershipEpoch().sequence(), "one epoch at the start, and one for the segments");
+        copy.commit(MetadataRecords.ownershipAdvanced(cluster.image.ownershipEpoch()));
 
         runTogether(30, copy, cluster);
 

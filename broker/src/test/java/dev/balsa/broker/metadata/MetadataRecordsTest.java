@@ -7,7 +7,7 @@ import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.proto.internal.v1.ConfigsChanged;
 import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.PartitionCreated;
-import dev.balsa.proto.internal.v1.PartitionCut;
+import dev.balsa.proto.internal.v1.PartitionTruncated;
 import dev.balsa.proto.internal.v1.ReassignmentStarted;
 import dev.balsa.proto.internal.v1.ReplicasChanged;
 import dev.balsa.proto.internal.v1.SecurityChanged;
@@ -42,10 +42,10 @@ class MetadataRecordsTest {
                     List.of(2),
                     List.of(broker.replicaId()),
                     round,
-                    List.of(new LogCut(5, 6)),
+                    List.of(new LogTruncation(5, 6)),
                     Optional.of(new RestoreSource("key", 7, 8)));
             var queue = new QueueImage(9, "workers", TOPIC, List.of(10L), round % 2 == 0);
-            var claim = new StoreClaim(11, -12, 13);
+            var epoch = new OwnershipEpoch(11, -12, 13);
 
             MetadataImage image = replay(
                     MetadataRecords.brokerRegistered(broker),
@@ -55,7 +55,7 @@ class MetadataRecordsTest {
                     MetadataRecords.topicCreated("orders", TOPIC, 3, options),
                     MetadataRecords.partitionCreated(TOPIC, partition),
                     MetadataRecords.queueCreated(queue),
-                    MetadataRecords.storeClaimed(claim));
+                    MetadataRecords.ownershipAdvanced(epoch));
 
             assertEquals(broker, image.broker(broker.id()));
             assertEquals(goals, image.membership());
@@ -63,24 +63,24 @@ class MetadataRecordsTest {
             assertEquals(options, image.configs(ConfigScope.group("workers")));
             assertEquals(new TopicImage("orders", TOPIC, 3, options, List.of(partition)), image.topic("orders"));
             assertEquals(Map.of(queue.id(), queue), image.queues().byId());
-            assertEquals(claim, image.storeClaim());
+            assertEquals(epoch, image.ownershipEpoch());
         }
     }
 
     @Test
-    void cutSurvivesAReassignment() throws MetadataFormatException {
-        var cut = new LogCut(100, 20);
+    void truncationSurvivesAReassignment() throws MetadataFormatException {
+        var truncation = new LogTruncation(100, 20);
 
         MetadataImage image = replay(
                 MetadataRecords.topicCreated("orders", TOPIC, 1, new TreeMap<>()),
                 MetadataRecords.partitionCreated(TOPIC, new PartitionImage(0, GROUP, REPLICAS)),
-                MetadataRecords.partitionCut(GROUP, cut),
+                MetadataRecords.partitionTruncated(GROUP, truncation),
                 MetadataRecords.reassignmentStarted(GROUP, List.of(2)),
                 MetadataRecords.replicasChanged(GROUP, REPLICAS));
 
         assertEquals(
-                List.of(cut),
-                image.partitions().firstEntry().getValue().partition().cuts());
+                List.of(truncation),
+                image.partitions().firstEntry().getValue().partition().truncations());
     }
 
     @Test
@@ -89,7 +89,7 @@ class MetadataRecordsTest {
                 MetadataRecord.newBuilder().setPartitionCreated(PartitionCreated.getDefaultInstance()),
                 MetadataRecord.newBuilder().setReassignmentStarted(ReassignmentStarted.getDefaultInstance()),
                 MetadataRecord.newBuilder().setReplicasChanged(ReplicasChanged.getDefaultInstance()),
-                MetadataRecord.newBuilder().setPartitionCut(PartitionCut.getDefaultInstance()),
+                MetadataRecord.newBuilder().setPartitionTruncated(PartitionTruncated.getDefaultInstance()),
                 MetadataRecord.newBuilder()
                         .setConfigsChanged(ConfigsChanged.newBuilder().setType("OTHER")),
                 MetadataRecord.newBuilder().setSecurityChanged(SecurityChanged.getDefaultInstance()),

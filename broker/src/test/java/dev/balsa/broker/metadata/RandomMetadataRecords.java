@@ -39,7 +39,7 @@ public final class RandomMetadataRecords {
                         security(),
                         dynamicConfigs(),
                         MetadataRecords.tieredTopicChanged(new UUID(1, image.version() % 3), image.version() % 2 == 0),
-                        MetadataRecords.storeClaimed(new StoreClaim(image.version(), -7, 2)));
+                        MetadataRecords.ownershipAdvanced(new OwnershipEpoch(image.version(), -7, 2)));
             case 0 -> List.of(broker());
             case 1 ->
                 List.of(MetadataRecords.producerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));

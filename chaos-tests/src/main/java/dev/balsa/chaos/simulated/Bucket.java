@@ -222,7 +222,7 @@ final class Bucket {
     /** Markers are not kept aside, since only an operator can supply one that is missing. */
     private void keepAside(String key, byte[] bytes) {
         byte[] before = original(key);
-        if (!Arrays.equals(before, bytes) && !key.contains("/claims/")) {
+        if (!Arrays.equals(before, bytes) && !key.contains("/ownership/")) {
             put(key, bytes);
             if (!isMarker(key)) {
                 damage(key, before == null ? new Damage.Missing() : new Damage.Corrupt(ByteString.copyFrom(before)));

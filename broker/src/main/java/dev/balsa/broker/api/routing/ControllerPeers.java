@@ -144,7 +144,7 @@ public final class ControllerPeers implements ControllerLink {
     public CompletableFuture<Void> reportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> voters) {
         ReportReplicasRequest request = ReportReplicasRequest.newBuilder()
                 .setGroupId(group.value())
-                .setDecisions(assignmentEpoch)
+                .setAssignmentEpoch(assignmentEpoch)
                 .addAllReplicas(Ids.toMessages(voters))
                 .build();
         return call(ControllerServiceGrpc.getReportReplicasMethod(), request).thenApply(response -> null);
@@ -269,7 +269,7 @@ public final class ControllerPeers implements ControllerLink {
         try {
             report = new ReportReplicas(
                     new RaftGroupId(request.getGroupId()),
-                    request.getDecisions(),
+                    request.getAssignmentEpoch(),
                     Ids.replicas(request.getReplicasList()));
             if (!request.getReplicasList().stream().allMatch(PlacedReplica::hasIncarnation)) {
                 throw new IllegalArgumentException("an incarnation is missing");

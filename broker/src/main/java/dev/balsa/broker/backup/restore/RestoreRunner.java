@@ -193,7 +193,7 @@ final class RestoreRunner implements JobRunner {
                         partition.id().partition()))
                 .thenCompose(copies -> copies.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : submit(new RestoreRequest.ClaimObjects(
+                        : submit(new RestoreRequest.TrackTieredTopic(
                                         partition.topic().id()))
                                 .thenCompose(_ -> copy(copies, ".log"))
                                 .thenCompose(_ -> copy(copies, ".idx"))

@@ -53,7 +53,7 @@ public record ClusterHealth(
         return problems.isEmpty();
     }
 
-    /** Returns the facts that decide whether a membership change is safe. */
+    /** Returns the state that decides whether a membership change is safe. */
     public QuorumSurvey quorums() {
         return new QuorumSurvey(
                 brokers.stream()

@@ -4,7 +4,7 @@ import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.common.error.ErrorReason;
@@ -184,9 +184,10 @@ public final class ClusterRecovery {
         }
         List<LostGroup> batch = groups.subList(0, Math.min(groups.size(), MAX_GROUPS_PER_STEP));
         // New records must not reuse an offset before every group coordinator knows that it was lost.
-        SortedMap<RaftGroupId, LogCut> cuts = planner.cuts(batch);
-        if (cuts.entrySet().stream().anyMatch(cut -> earlier.lacksCut(cut.getKey(), cut.getValue()))) {
-            return List.of(submit(new ControllerCommand.CutPartitions(cuts)));
+        SortedMap<RaftGroupId, LogTruncation> truncations = planner.truncations(batch);
+        if (truncations.entrySet().stream()
+                .anyMatch(truncation -> earlier.lacksTruncation(truncation.getKey(), truncation.getValue()))) {
+            return List.of(submit(new ControllerCommand.RecordTruncations(truncations)));
         }
         // A recovered group coordinator must also know of the fence, at which it removes its members.
         boolean isKnown = earlier.fenced().containsAll(lost) && planner.haveCoordinatorsApplied(earlier.version());

@@ -3,7 +3,7 @@ package dev.balsa.broker.cluster.recovery;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
@@ -119,18 +119,18 @@ final class RecoveryPlanner {
     }
 
     /** Returns the log end offset of each partition to recover. Skips internal topics, which no group consumes. */
-    SortedMap<RaftGroupId, LogCut> cuts(List<LostGroup> groups) {
+    SortedMap<RaftGroupId, LogTruncation> truncations(List<LostGroup> groups) {
 
-        SortedMap<RaftGroupId, LogCut> cuts = new TreeMap<>();
+        SortedMap<RaftGroupId, LogTruncation> truncations = new TreeMap<>();
         for (LostGroup group : groups) {
             if (group.step() instanceof RecoveryStep.Force force
                     && !TopicName.isInternal(group.partition().topic())) {
                 Survivor source = group.source();
                 long endOffset = source == null ? 0 : source.recoverableOffset();
-                cuts.put(force.group(), new LogCut(Math.addExact(baseTerm(), TERM_GAP), endOffset));
+                truncations.put(force.group(), new LogTruncation(Math.addExact(baseTerm(), TERM_GAP), endOffset));
             }
         }
-        return cuts;
+        return truncations;
     }
 
     /** Whether every broker that could coordinate a consumer group has applied the metadata log up to this index. */

@@ -221,7 +221,7 @@ public final class GroupMetrics implements MetricSource {
                         new PartitionId(topic.name(), key.partition()),
                         committed
                                 .limitedBy(
-                                        topic.partitions().get(key.partition()).cuts())
+                                        topic.partitions().get(key.partition()).truncations())
                                 .offset());
             }
         });

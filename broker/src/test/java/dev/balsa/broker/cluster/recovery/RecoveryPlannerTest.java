@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -160,19 +160,20 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void cutIsAtTheEndOfTheSurvivorsLog() {
+    void truncationIsAtTheEndOfTheSurvivorsLog() {
         assertEquals(
-                List.of(4L), cuts().values().stream().map(LogCut::endOffset).toList());
+                List.of(4L),
+                truncations().values().stream().map(LogTruncation::endOffset).toList());
     }
 
-    private static SortedMap<RaftGroupId, LogCut> cuts() {
+    private static SortedMap<RaftGroupId, LogTruncation> truncations() {
         var survivor = new Survivor(PARTITION, id(1), 1, null, false, false, FIVE, committed(4), 4, 0, 0);
         var planner = new RecoveryPlanner(
                 imageWithTopic("t"),
                 List.of(
                         new BrokerInspection(id(1), 0, List.of(), List.of(survivor)),
                         new BrokerInspection(id(2), 0, List.of(), List.of())));
-        return planner.cuts(planner.lostGroups());
+        return planner.truncations(planner.lostGroups());
     }
 
     private static MetadataImage imageWithTopic(String name) {

@@ -6,9 +6,9 @@ import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.proto.internal.v1.GroupClassicMemberStored;
-import dev.balsa.proto.internal.v1.GroupFact;
 import dev.balsa.proto.internal.v1.GroupGenerationAssigned;
 import dev.balsa.proto.internal.v1.GroupJoinPhaseStarted;
+import dev.balsa.proto.internal.v1.GroupLogRecord;
 import dev.balsa.proto.internal.v1.StoredClassicGroup;
 import dev.balsa.proto.internal.v1.StoredClassicMember;
 import dev.balsa.proto.internal.v1.StoredProtocol;
@@ -21,7 +21,7 @@ import java.util.TreeMap;
 final class ClassicCodec {
     private ClassicCodec() {}
 
-    static void write(GroupRecord.Classic record, GroupFact.Builder message) {
+    static void write(GroupRecord.Classic record, GroupLogRecord.Builder message) {
         switch (record) {
             case GroupRecord.ClassicMemberStored stored ->
                 message.getClassicMemberStoredBuilder()

@@ -20,6 +20,7 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
+import dev.balsa.proto.internal.v1.GroupLogRecord;
 import dev.balsa.proto.internal.v1.GroupOffsetsCommitted;
 import dev.balsa.proto.internal.v1.GroupPartitionsChanged;
 import dev.balsa.proto.internal.v1.GroupRebalanceCompleted;
@@ -34,7 +35,7 @@ final class GroupRecordCodec {
     private GroupRecordCodec() {}
 
     static byte[] encode(GroupRecord record) {
-        var message = dev.balsa.proto.internal.v1.GroupFact.newBuilder().setGroup(record.group());
+        var message = GroupLogRecord.newBuilder().setGroup(record.group());
         switch (record) {
             case MemberStored stored ->
                 message.getMemberStoredBuilder()
@@ -104,9 +105,9 @@ final class GroupRecordCodec {
     }
 
     static GroupRecord decode(ByteBuffer bytes) throws GroupFormatException {
-        dev.balsa.proto.internal.v1.GroupFact message;
+        GroupLogRecord message;
         try {
-            message = dev.balsa.proto.internal.v1.GroupFact.parseFrom(bytes);
+            message = GroupLogRecord.parseFrom(bytes);
         } catch (InvalidProtocolBufferException e) {
             throw new GroupFormatException("cannot parse a group record: " + e.getMessage());
         }

@@ -3,7 +3,7 @@ package dev.balsa.broker.coordinator.group.codec;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
@@ -17,12 +17,12 @@ import java.util.function.Function;
 /** Converts the rows of committed offsets to their form in a backup. */
 public final class OffsetExporter implements CoordinatorCapture.RowExporter {
     private final byte[] prefix;
-    private final Function<PartitionKey, List<LogCut>> cuts;
+    private final Function<PartitionKey, List<LogTruncation>> truncations;
 
-    /** @param cuts the forced recoveries of each partition, which a restored cluster does not know */
-    public OffsetExporter(RaftGroupId group, Function<PartitionKey, List<LogCut>> cuts) {
+    /** @param truncations the forced recoveries of each partition, which a restored cluster does not know */
+    public OffsetExporter(RaftGroupId group, Function<PartitionKey, List<LogTruncation>> truncations) {
         this.prefix = StateKeys.group(group);
-        this.cuts = cuts;
+        this.truncations = truncations;
     }
 
     /** The key prefix of the rows. */
@@ -34,7 +34,7 @@ public final class OffsetExporter implements CoordinatorCapture.RowExporter {
     public void export(StateRows.Row row, CoordinatorRows.Builder rows) throws IOException {
         StoredOffset stored = StoredOffset.parseFrom(row.value());
         PartitionKey partition = GroupValueCodec.partition(stored);
-        CommittedOffset offset = GroupValueCodec.read(stored).limitedBy(cuts.apply(partition));
+        CommittedOffset offset = GroupValueCodec.read(stored).limitedBy(truncations.apply(partition));
         rows.addOffsets(GroupOffsetRow.newBuilder()
                 .setGroup(GroupReader.name(prefix, row))
                 .setTopicId(partition.topicId().toString())

@@ -49,7 +49,8 @@ final class OffsetDecider {
                 } else if (!isSuperseded(group, member, commit, partition)) {
                     checkExpected(
                             catalog.committed(group, partition), offset, isPending(state, commit.group(), partition));
-                    accepted.put(partition, accepted(offset, member, commit).committedAfter(catalog.cuts(partition)));
+                    accepted.put(
+                            partition, accepted(offset, member, commit).committedAfter(catalog.truncations(partition)));
                 }
                 failures.add(null);
             } catch (FailureException e) {
@@ -226,7 +227,7 @@ final class OffsetDecider {
             throw GroupErrors.unstable().toException();
         }
         SortedMap<PartitionKey, CommittedOffset> offsets = new TreeMap<>(set.offsets());
-        offsets.replaceAll((partition, offset) -> offset.committedAfter(catalog.cuts(partition)));
+        offsets.replaceAll((partition, offset) -> offset.committedAfter(catalog.truncations(partition)));
         return offsets.isEmpty() ? Decision.NO_OP : Decision.of(List.of(new OffsetsCommitted(set.group(), offsets)));
     }
 

@@ -5,7 +5,7 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.common.config.ConfigKey;
 import java.util.Collection;
 import java.util.List;
@@ -30,12 +30,12 @@ public interface TopicCatalog {
     Collection<Topic> all();
 
     /** Returns the forced recoveries of a partition; empty if it does not exist. */
-    List<LogCut> cuts(PartitionKey partition);
+    List<LogTruncation> truncations(PartitionKey partition);
 
     /** Returns the offset at which the group resumes, or null if it has none. */
     default @Nullable CommittedOffset committed(@Nullable Group group, PartitionKey partition) {
         CommittedOffset stored = group == null ? null : group.offsets().get(partition);
-        return stored == null ? null : stored.limitedBy(cuts(partition));
+        return stored == null ? null : stored.limitedBy(truncations(partition));
     }
 
     /** Whether the topic exists, and is being restored from a backup. */

@@ -39,7 +39,7 @@ final class TransactionalOffsetDecider {
                 if (!isSuperseded(state.pending().of(commit.group(), partition), request)) {
                     var pending = new CommittedOffset(
                             offset.offset(), offset.leaderEpoch(), offset.metadata(), 0, 0, commit.sequence());
-                    accepted.put(partition, pending.committedAfter(catalog.cuts(partition)));
+                    accepted.put(partition, pending.committedAfter(catalog.truncations(partition)));
                 }
             } catch (FailureException e) {
                 throw named(offset, e.failure()).toException();

@@ -253,7 +253,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
         return runtime.read(
                 _ -> {
                     var exporter =
-                            new OffsetExporter(id(), dependencies.topics().catalog()::cuts);
+                            new OffsetExporter(id(), dependencies.topics().catalog()::truncations);
                     return new CoordinatorCapture(runtime.captureRows(), exporter.table(), exporter);
                 },
                 0,

@@ -6,7 +6,7 @@ import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;
@@ -71,7 +71,7 @@ public final class KnownTopics implements MetadataListener {
                 && delta.image()
                         .dynamicConfigs()
                         .equals(current.catalog().image().dynamicConfigs())
-                && delta.replicaChanges().stream().noneMatch(change -> isCut(change.assignment()))
+                && delta.replicaChanges().stream().noneMatch(change -> isTruncated(change.assignment()))
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
             boolean hasSameQueues =
                     delta.image().queues().equals(current.catalog().image().queues());
@@ -82,9 +82,9 @@ public final class KnownTopics implements MetadataListener {
         }
     }
 
-    private boolean isCut(PartitionAssignment changed) {
+    private boolean isTruncated(PartitionAssignment changed) {
         var key = new PartitionKey(changed.topicId(), changed.partition().partition());
-        return !changed.partition().cuts().equals(current.catalog().cuts(key));
+        return !changed.partition().truncations().equals(current.catalog().truncations(key));
     }
 
     private static MetadataVersion versionOf(MetadataImage image) {
@@ -118,13 +118,13 @@ public final class KnownTopics implements MetadataListener {
         }
 
         @Override
-        public List<LogCut> cuts(PartitionKey partition) {
+        public List<LogTruncation> truncations(PartitionKey partition) {
             TopicImage topic = image.topic(partition.topicId());
             return topic == null
                             || partition.partition() < 0
                             || partition.partition() >= topic.partitions().size()
                     ? List.of()
-                    : topic.partitions().get(partition.partition()).cuts();
+                    : topic.partitions().get(partition.partition()).truncations();
         }
 
         @Override

@@ -1,6 +1,6 @@
 package dev.balsa.broker.coordinator.group.state;
 
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import java.util.List;
 
 /**
@@ -11,7 +11,7 @@ import java.util.List;
  * @param committedAtMs the log entry's timestamp
  * @param writerEpoch the committing member's join epoch, or 0 for a non-member
  * @param sequence the member's commit sequence number, or 0
- * @param recoveryTerm the term of the partition's latest {@link LogCut} at the time of the commit, or 0
+ * @param recoveryTerm the term of the partition's latest {@link LogTruncation} at the time of the commit, or 0
  */
 public record CommittedOffset(
         long offset,
@@ -30,19 +30,19 @@ public record CommittedOffset(
     }
 
     /** Returns this offset as committed after the given recoveries of its partition. */
-    public CommittedOffset committedAfter(List<LogCut> cuts) {
-        int term = cuts.stream().mapToInt(LogCut::term).max().orElse(0);
+    public CommittedOffset committedAfter(List<LogTruncation> truncations) {
+        int term = truncations.stream().mapToInt(LogTruncation::term).max().orElse(0);
         return new CommittedOffset(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, term);
     }
 
-    /** Returns where the group resumes: not beyond the point at which a later recovery has cut the partition. */
-    public CommittedOffset limitedBy(List<LogCut> cuts) {
+    /** Returns where the group resumes: not beyond the point at which a later recovery has truncated the partition. */
+    public CommittedOffset limitedBy(List<LogTruncation> truncations) {
         // A consumer that ran during a recovery can commit a lost record afterwards.
         int term = leaderEpoch > 0 ? Math.min(leaderEpoch, recoveryTerm) : recoveryTerm;
         long limit = offset;
-        for (LogCut cut : cuts) {
-            if (cut.term() > term) {
-                limit = Math.min(limit, cut.endOffset());
+        for (LogTruncation truncation : truncations) {
+            if (truncation.term() > term) {
+                limit = Math.min(limit, truncation.endOffset());
             }
         }
         return limit == offset

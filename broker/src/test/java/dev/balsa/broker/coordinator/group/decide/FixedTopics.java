@@ -3,7 +3,7 @@ package dev.balsa.broker.coordinator.group.decide;
 import dev.balsa.broker.coordinator.group.assign.AssignmentInput.Topic;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** A mutable topic catalog for tests. */
 final class FixedTopics implements TopicCatalog {
     private final SortedMap<String, Topic> topics = new TreeMap<>();
-    private final List<LogCut> cuts = new ArrayList<>();
+    private final List<LogTruncation> truncations = new ArrayList<>();
     private long version = 1;
     private long lastId;
     private int fencedDirectories;
@@ -37,14 +37,14 @@ final class FixedTopics implements TopicCatalog {
     }
 
     /** Recovers every partition. */
-    void cut(int term, long endOffset) {
-        cuts.add(new LogCut(term, endOffset));
+    void truncate(int term, long endOffset) {
+        truncations.add(new LogTruncation(term, endOffset));
         version++;
     }
 
     @Override
-    public List<LogCut> cuts(PartitionKey partition) {
-        return cuts;
+    public List<LogTruncation> truncations(PartitionKey partition) {
+        return truncations;
     }
 
     UUID id(String name) {

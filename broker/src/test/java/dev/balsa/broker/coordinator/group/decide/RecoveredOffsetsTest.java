@@ -19,15 +19,15 @@ class RecoveredOffsetsTest {
     @Test
     void onlyLaterRecoveriesLimitAnOffset() throws FailureException {
         coordinator.handle(commit(50, -1));
-        topics.cut(100, 60);
+        topics.truncate(100, 60);
         assertEquals(50, committed());
-        topics.cut(200, 20);
-        topics.cut(300, 30);
+        topics.truncate(200, 20);
+        topics.truncate(300, 30);
         assertEquals(20, committed());
 
         coordinator.handle(commit(50, -1));
         assertEquals(50, committed());
-        topics.cut(400, 40);
+        topics.truncate(400, 40);
         assertEquals(40, committed());
     }
 
@@ -44,7 +44,7 @@ class RecoveredOffsetsTest {
 
     @Test
     void lateCommitOfALostRecordIsLimited() throws FailureException {
-        topics.cut(100, 20);
+        topics.truncate(100, 20);
         coordinator.handle(commit(50, 99));
         assertEquals(20, committed());
         coordinator.handle(commit(50, 100));
@@ -55,7 +55,7 @@ class RecoveredOffsetsTest {
     void offsetOfATransactionDatesFromItsCommitRequest() throws FailureException {
         var spanning = new TransactionKey(1, 1);
         coordinator.handle(new GroupRequest.CommitInTransaction(spanning, commit(50, -1)));
-        topics.cut(100, 20);
+        topics.truncate(100, 20);
         coordinator.handle(new GroupRequest.EndTransaction(spanning, true));
         assertEquals(20, committed());
 

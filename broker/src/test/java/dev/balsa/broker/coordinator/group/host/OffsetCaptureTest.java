@@ -8,7 +8,7 @@ import dev.balsa.broker.coordinator.group.codec.OffsetExporter;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStorage.Pool;
@@ -63,7 +63,7 @@ class OffsetCaptureTest implements ObjectStorage {
     @Test
     void offsetsEndAtTheCutOfARecovery() throws IOException {
         commit(List.of("g"), 50);
-        List<StoredObject> stored = capture(List.of(new LogCut(9, 20)))
+        List<StoredObject> stored = capture(List.of(new LogTruncation(9, 20)))
                 .upload(this, "first/", List.of())
                 .resultNow();
         assertEquals(20, read(stored).getFirst().getOffset());
@@ -79,8 +79,8 @@ class OffsetCaptureTest implements ObjectStorage {
                 saved.checkpoint().index() + 1, saved.checkpoint().state().apply(records, 1)));
     }
 
-    private CoordinatorCapture capture(List<LogCut> cuts) {
-        var exporter = new OffsetExporter(GROUP, _ -> cuts);
+    private CoordinatorCapture capture(List<LogTruncation> truncations) {
+        var exporter = new OffsetExporter(GROUP, _ -> truncations);
         return new CoordinatorCapture(
                 CompletableFuture.completedFuture(rows.view(StateStore.Family.META, exporter.table())),
                 exporter.table(),

@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Maintains {@link MetadataImage#tieredTopics}, the evidence on which the objects of a deleted topic are deleted. */
-final class TombstoneControl {
-    private static final Logger LOG = LoggerFactory.getLogger(TombstoneControl.class);
+final class TieredTopicControl {
+    private static final Logger LOG = LoggerFactory.getLogger(TieredTopicControl.class);
 
     /** Beyond this number objects are left behind, since deleting a topic must work while the store is down. */
-    private static final int MAX_TOMBSTONES = 50_000;
+    private static final int MAX_DELETED_TOPICS = 50_000;
 
-    private TombstoneControl() {}
+    private TieredTopicControl() {}
 
     /** Adds a record for each tiered topic that the decision affects, unless it has one. */
     static CommandDecision track(MetadataImage image, CommandDecision decision) {
@@ -33,7 +33,7 @@ final class TombstoneControl {
             if (id == null || image.tieredTopics().contains(id)) {
                 continue;
             }
-            if (image.tieredTopics().size() < image.topics().size() + MAX_TOMBSTONES) {
+            if (image.tieredTopics().size() < image.topics().size() + MAX_DELETED_TOPICS) {
                 records.add(MetadataRecords.tieredTopicChanged(id, false));
             } else {
                 LOG.warn(

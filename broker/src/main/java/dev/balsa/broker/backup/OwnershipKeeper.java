@@ -10,21 +10,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when the active controller renews its {@linkplain StoreOwnership claim}. A store without versions gets a new
- * claim in every interval. In a versioned one each write stays, so an idle cluster only polls. A copy of it can then
- * make the newest claim. Therefore a controller collects no garbage for three polls after its first claim, and one that
- * is past that time outbids the newcomer. Control thread only.
+ * Decides when the active controller advances its {@linkplain StoreOwnership ownership epoch}. In a store without
+ * versions, it does so in every interval. A versioned store keeps every write, so there an idle cluster only polls, and
+ * a copy of the cluster can write the newest epoch. Therefore a controller collects no garbage for three polls after
+ * its first epoch, and a controller that is past that time overrules the copy. Control thread only.
  */
-final class ClaimKeeper {
-    private static final Logger LOG = LoggerFactory.getLogger(ClaimKeeper.class);
+final class OwnershipKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnershipKeeper.class);
     private static final long MIN_INTERVAL_MS = 10_000;
     private static final long MIN_POLL_MS = 2_000;
     private static final long MAX_POLL_MS = 60_000;
 
     private enum Standing {
-        /** Has yet to make its first claim. */
+        /** Has yet to write its first epoch. */
         NEW,
-        /** Gives another copy the time to outbid it. */
+        /** Gives another copy the time to overrule it. */
         WAITING,
         ESTABLISHED
     }
@@ -39,16 +39,16 @@ final class ClaimKeeper {
     private long confirmedNanos;
     private long waitingSinceNanos;
 
-    ClaimKeeper(BackupDependencies broker) {
+    OwnershipKeeper(BackupDependencies broker) {
         this.broker = broker;
     }
 
     /** Call it for a new term, takeover or forced recovery, while no update runs. */
     void restart(MetadataImage image) {
-        // During a probation, an original that is still running renews its claim first.
+        // During a probation, an original that is still running advances its epoch first.
         dueNanos = broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * intervalNanos() : 0);
-        // Before the first claim, the cluster has no objects that a copy could share.
-        standing = image.storeClaim().sequence() == 0 ? Standing.ESTABLISHED : Standing.NEW;
+        // Before the first epoch, the cluster has no objects that a copy could share.
+        standing = image.ownershipEpoch().sequence() == 0 ? Standing.ESTABLISHED : Standing.NEW;
         confirmedNanos = broker.clock().nanos() - TimeUnit.MILLISECONDS.toNanos(2 * MAX_POLL_MS);
         hasActivity = true;
     }
@@ -66,7 +66,7 @@ final class ClaimKeeper {
         return !isVersioned || standing == Standing.ESTABLISHED;
     }
 
-    /** Returns the time after which the collector should run a pass for the claim's sake, if that is shorter. */
+    /** Returns the time after which the collector should run a pass to advance the epoch, if that is shorter. */
     long limitDelayNanos(long delayNanos) {
         long untilDueNanos = dueNanos - broker.clock().nanos();
         long limitedNanos = untilDueNanos > 0 ? Math.min(delayNanos, untilDueNanos) : delayNanos;
@@ -74,9 +74,10 @@ final class ClaimKeeper {
     }
 
     /**
-     * Keeps the claim current between the starts of passes.
+     * Keeps the epoch current between the starts of passes.
      *
-     * @param isCollecting a pass can outlast the probation of a copy, which would take silence for this cluster's end
+     * @param isCollecting whether a pass is running. Ownership is renewed during a long pass, because a recovered copy
+     *     of this cluster could otherwise assume that it has stopped, and delete its objects.
      */
     void poll(MetadataImage image, boolean isCollecting) {
         boolean isDue = isVersioned
@@ -87,7 +88,7 @@ final class ClaimKeeper {
         }
     }
 
-    /** Renews the claim if that is due. */
+    /** Advances the epoch if that is due. */
     CompletableFuture<Void> update(MetadataImage image) {
         if (update.isDone()) {
             checkedNanos = broker.clock().nanos();
@@ -116,12 +117,13 @@ final class ClaimKeeper {
                     confirmedNanos = startNanos;
                     dueNanos = advances ? broker.clock().nanos() + intervalNanos() : dueNanos;
                     if (hasOverruled) {
-                        LOG.warn("Outbid the claim that a copy of this cluster has made to the object store; give that"
-                                + " copy a store of its own");
+                        LOG.warn(
+                                "Overruled the ownership epoch that a copy of this cluster has written to the object store; give that"
+                                        + " copy a store of its own");
                         // Starts a check, which writes any manifest again that an operator has deleted on the copy.
                         broker.objects().suspect(broker.objects().keys().endOfManifests());
                     }
-                    // Waiting again keeps two clusters from outbidding each other forever.
+                    // Waiting again keeps two clusters from overruling each other forever.
                     if (hasOverruled || standing == Standing.NEW) {
                         standing = Standing.WAITING;
                         waitingSinceNanos = broker.clock().nanos();
