@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;

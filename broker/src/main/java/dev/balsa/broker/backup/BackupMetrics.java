@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;

@@ -5,7 +5,6 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MetadataExport;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;

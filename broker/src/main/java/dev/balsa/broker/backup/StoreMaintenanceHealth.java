@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.cluster.health.Problem;
-import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.backup.BackupSchedule;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;

@@ -1,6 +1,9 @@
-package dev.balsa.broker.metadata;
+package dev.balsa.broker.queue.config;
 
 import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metadata.ShareOptions;
 
 /**
  * The group options that apply to one queue.

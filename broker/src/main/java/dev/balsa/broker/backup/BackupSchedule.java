@@ -1,7 +1,9 @@
-package dev.balsa.broker.metadata;
+package dev.balsa.broker.backup;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import java.util.List;
 import java.util.stream.IntStream;
