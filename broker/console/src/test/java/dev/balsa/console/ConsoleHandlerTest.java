@@ -13,6 +13,7 @@ import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.metric.Samples;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -40,7 +41,7 @@ class ConsoleHandlerTest implements NodeAccess {
 
     @BeforeAll
     void start() throws Exception {
-        config = new ConfigReader()
+        config = new ConfigReader(BrokerSettings.OPTIONS)
                 .overrides(Map.of(
                         "log.dir",
                         "unused",

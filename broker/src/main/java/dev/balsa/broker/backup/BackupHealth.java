@@ -3,7 +3,6 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.Problem;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.replication.time.ClusterClock;
@@ -43,7 +42,7 @@ public record BackupHealth(ClusterClock clock) implements HealthCheck {
         if (controller == null) {
             return Optional.empty();
         }
-        String option = BrokerKeys.BACKUP_INTERVAL_MS.name();
+        String option = BackupKeys.INTERVAL_MS.name();
         String fromFile = controller.storeOptions().get(option);
         if ("0".equals(fromFile)) {
             return backups.omittedSchedule().map(message -> warning(BACKUP_OVERDUE, message));

@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.proto.internal.v1.BackupManifest;
@@ -16,11 +15,11 @@ import java.util.stream.IntStream;
  */
 public record BackupSchedule(long intervalMs, int keep, boolean isKeepCommitted) {
     public static BackupSchedule of(MetadataImage image, BrokerConfig config) {
-        String interval = image.configs(ConfigScope.CLUSTER).get(BrokerKeys.BACKUP_INTERVAL_MS.name());
-        String keep = image.configs(ConfigScope.CLUSTER).get(BrokerKeys.BACKUP_KEEP.name());
+        String interval = image.configs(ConfigScope.CLUSTER).get(BackupKeys.INTERVAL_MS.name());
+        String keep = image.configs(ConfigScope.CLUSTER).get(BackupKeys.KEEP.name());
         return new BackupSchedule(
-                interval == null ? config.get(BrokerKeys.BACKUP_INTERVAL_MS) : Long.parseLong(interval),
-                keep == null ? config.get(BrokerKeys.BACKUP_KEEP) : Integer.parseInt(keep),
+                interval == null ? config.get(BackupKeys.INTERVAL_MS) : Long.parseLong(interval),
+                keep == null ? config.get(BackupKeys.KEEP) : Integer.parseInt(keep),
                 keep != null);
     }
 

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.cluster.health.Problem;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
@@ -256,7 +255,7 @@ public final class GarbageCollector {
 
     private void onPassEnded(@Nullable Throwable thrown) {
         isRunning = false;
-        long delayMs = broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS);
+        long delayMs = broker.config().get(BackupKeys.GC_INTERVAL_MS);
         if (thrown == null) {
             failures = 0;
             problem = Optional.empty();

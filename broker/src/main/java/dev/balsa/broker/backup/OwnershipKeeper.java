@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.log.io.ObjectStore;
@@ -134,11 +133,11 @@ final class OwnershipKeeper {
     }
 
     private long pollMs() {
-        return Math.clamp(broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS), MIN_POLL_MS, MAX_POLL_MS);
+        return Math.clamp(broker.config().get(BackupKeys.GC_INTERVAL_MS), MIN_POLL_MS, MAX_POLL_MS);
     }
 
     private long intervalNanos() {
         return TimeUnit.MILLISECONDS.toNanos(
-                Math.max(MIN_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS)));
+                Math.max(MIN_INTERVAL_MS, broker.config().get(BackupKeys.GC_INTERVAL_MS)));
     }
 }

@@ -48,8 +48,7 @@ record StoreOwnership(BackupDependencies broker) {
 
     /** The operator has overruled the epochs up to this sequence number. */
     static long takeover(MetadataImage image) {
-        return Long.parseLong(
-                image.configs(ConfigScope.CLUSTER).getOrDefault(DynamicOptions.STORE_TAKEOVER.name(), "0"));
+        return Long.parseLong(image.configs(ConfigScope.CLUSTER).getOrDefault(BackupKeys.STORE_TAKEOVER.name(), "0"));
     }
 
     /** Fails if another copy owns the objects. Its {@code backup.keep} would count the backups of this one. */
@@ -165,6 +164,6 @@ record StoreOwnership(BackupDependencies broker) {
         return Failure.of(
                 ErrorReason.OBJECT_STORE_NOT_CONFIGURED,
                 "another copy or a later state of this cluster has used the object store, so this one deletes no objects and takes no backups; if the other has stopped for good, run `balsa config alter --set "
-                        + DynamicOptions.STORE_TAKEOVER.name() + "=" + sequence + "`");
+                        + BackupKeys.STORE_TAKEOVER.name() + "=" + sequence + "`");
     }
 }

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
@@ -109,7 +108,7 @@ final class StoreRead implements StoreWalk.Visitor {
 
     private CompletableFuture<Void> read(long sequence, NeededObject needed) {
         long sizeBytes = needed.object().getSizeBytes();
-        long rate = broker.config().get(BrokerKeys.OBJECT_STORE_SCRUB_BYTES_PER_SECOND);
+        long rate = broker.config().get(BackupKeys.SCRUB_BYTES_PER_SECOND);
         long startNanos = broker.clock().nanos();
         return broker.store(ObjectStorage.Pool.SCRUB, store -> StoredObjects.isIntact(store, needed.object()))
                 .thenCompose(isIntact -> {

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.cluster.health.Problem;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BackupState;
@@ -322,6 +321,6 @@ public final class StoreScrubber {
     }
 
     private long intervalMs() {
-        return broker.config().get(BrokerKeys.OBJECT_STORE_SCRUB_INTERVAL_MS);
+        return broker.config().get(BackupKeys.SCRUB_INTERVAL_MS);
     }
 }

@@ -14,9 +14,11 @@ public final class BrokerConfig {
     /** @param text the unparsed value */
     private record Setting(Object value, String text, String canonical, ConfigSource source) {}
 
+    private final OptionCatalog catalog;
     private final Map<String, Setting> settings;
 
-    private BrokerConfig(Map<String, Setting> settings) {
+    private BrokerConfig(OptionCatalog catalog, Map<String, Setting> settings) {
+        this.catalog = catalog;
         this.settings = settings;
     }
 
@@ -36,9 +38,14 @@ public final class BrokerConfig {
             settings.put(name, new Setting(value, value, value, source));
         }
 
-        BrokerConfig build() {
-            return new BrokerConfig(Map.copyOf(settings));
+        BrokerConfig build(OptionCatalog catalog) {
+            return new BrokerConfig(catalog, Map.copyOf(settings));
         }
+    }
+
+    /** Returns the options that this broker knows. */
+    public OptionCatalog catalog() {
+        return catalog;
     }
 
     // The cast is safe: the builder stores only values returned by the key's own parser.
@@ -70,8 +77,7 @@ public final class BrokerConfig {
     public SortedMap<String, String> topicDefaults() {
         SortedMap<String, String> defaults = explicit();
         defaults.keySet()
-                .retainAll(
-                        BrokerKeys.TOPIC_DEFAULTS.stream().map(ConfigKey::name).toList());
+                .retainAll(catalog.defaults().stream().map(ConfigKey::name).toList());
         return defaults;
     }
 

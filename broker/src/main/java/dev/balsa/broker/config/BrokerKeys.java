@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Defines all broker configuration options. */
+/** Defines the options of the configuration file that the core reads, except for {@link TlsKeys}. */
 public final class BrokerKeys {
     /** Filled while the constants are initialized. */
     private static final List<ConfigKey<?>> DECLARED = new ArrayList<>();
@@ -170,9 +170,6 @@ public final class BrokerKeys {
             "16MiB",
             "A replica that lacks about this much committed data copies it straight to its segments, bypassing the"
                     + " journal. 0 sends everything through the journal.");
-
-    public static final ConfigKey<Long> BACKUP_INTERVAL_MS = declare(DynamicOptions.BACKUP_INTERVAL_MS);
-    public static final ConfigKey<Integer> BACKUP_KEEP = declare(DynamicOptions.BACKUP_KEEP);
 
     public static final ConfigKey<Integer> RETENTION_CHECK_INTERVAL_MS = key(
             "log.retention.check.interval.ms",
@@ -338,21 +335,6 @@ public final class BrokerKeys {
             ConfigType.number(100, 3_600_000),
             "30000",
             "A request to the object store fails after this long without progress. A download from S3 makes progress with every 64 KiB. A copy and the end of an upload get this time once more per 32 MiB.");
-    public static final ConfigKey<Integer> OBJECT_STORE_GC_INTERVAL_MS = key(
-            "object.store.gc.interval.ms",
-            ConfigType.number(100, 86_400_000),
-            "300000",
-            "Interval at which the active controller deletes the objects that no topic or backup needs.");
-    public static final ConfigKey<Long> OBJECT_STORE_SCRUB_INTERVAL_MS = key(
-            "object.store.scrub.interval.ms",
-            ConfigType.longNumber(100, 31_536_000_000L),
-            "604800000",
-            "Time after a scrub until the active controller downloads and verifies all objects again. It checks much more often that they exist.");
-    public static final ConfigKey<Long> OBJECT_STORE_SCRUB_BYTES_PER_SECOND = key(
-            "object.store.scrub.bytes.per.second",
-            ConfigType.longNumber(1_024, Long.MAX_VALUE),
-            "33554432",
-            "Average rate at which the scrub downloads objects.");
     public static final ConfigKey<Boolean> AUTHORIZATION_ENABLE = key(
             "authorization.enable",
             ConfigType.flag(),
@@ -385,25 +367,13 @@ public final class BrokerKeys {
             "false",
             "Allows any client to inject temporary faults with balsa chaos fault. For testing only.");
 
-    /** The defaults of topic and share group options, which a broker registers with the controller. */
-    static final List<ConfigKey<?>> TOPIC_DEFAULTS = Stream.concat(
-                    Stream.concat(DynamicOptions.TOPIC_DEFAULTS.stream(), DynamicOptions.SHARE_DEFAULTS.stream()),
-                    DynamicOptions.ALIASES.stream().map(DynamicOptions.Alias::definition))
-            .<ConfigKey<?>>map(
-                    option -> option.name().equals(MESSAGE_MAX_BYTES.name()) ? MESSAGE_MAX_BYTES : declare(option))
-            .toList();
-
     /** All options, in the order of their declaration. */
-    public static final List<ConfigKey<?>> ALL =
-            Stream.concat(DECLARED.stream(), TlsKeys.ALL.stream()).toList();
+    static final List<ConfigKey<?>> ALL = List.copyOf(DECLARED);
 
     private BrokerKeys() {}
 
     private static <T> ConfigKey<T> key(String name, ConfigType<T> type, String defaultText, String doc) {
-        return declare(new ConfigKey<>(name, type, defaultText, doc));
-    }
-
-    private static <T> ConfigKey<T> declare(ConfigKey<T> key) {
+        ConfigKey<T> key = new ConfigKey<>(name, type, defaultText, doc);
         DECLARED.add(key);
         return key;
     }

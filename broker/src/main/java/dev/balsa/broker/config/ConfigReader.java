@@ -24,13 +24,15 @@ import java.util.stream.Stream;
  * option that does not exist or a value out of range is an error, and all errors are reported together.
  */
 public final class ConfigReader {
+    private final OptionCatalog catalog;
     private final Map<String, ConfigKey<?>> keys = new LinkedHashMap<>();
     private final BrokerConfig.Builder values = new BrokerConfig.Builder();
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
-    public ConfigReader() {
-        for (ConfigKey<?> key : BrokerKeys.ALL) {
+    public ConfigReader(OptionCatalog catalog) {
+        this.catalog = catalog;
+        for (ConfigKey<?> key : catalog.file()) {
             keys.put(key.name(), key);
             values.set(key, Objects.requireNonNull(key.defaultText()), ConfigSource.DEFAULT);
         }
@@ -102,7 +104,7 @@ public final class ConfigReader {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return values.build();
+        return values.build(catalog);
     }
 
     private void set(String name, String text, ConfigSource source, String errorPrefix) {

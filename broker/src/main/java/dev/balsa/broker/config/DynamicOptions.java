@@ -1,32 +1,16 @@
 package dev.balsa.broker.config;
 
+import static dev.balsa.broker.config.DeclaredOption.Trait.DYNAMIC;
+import static dev.balsa.broker.config.DeclaredOption.Trait.GUARDS_BACKUPS;
+
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.stream.Stream;
 
-/** The broker options that can be changed at run time, for one broker or for all (KIP-226). */
+/** The options of the core that can be changed at run time, for one broker or for all (KIP-226). */
 public final class DynamicOptions {
     public static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
     public static final String FOLLOWER_THROTTLE = "follower.replication.throttled.rate";
-
-    static final ConfigKey<Long> BACKUP_INTERVAL_MS = new ConfigKey<>(
-            "backup.interval.ms",
-            ConfigType.longNumber(0, Long.MAX_VALUE),
-            "0",
-            "Time between the starts of scheduled backups; 0 for none. A cluster without topics takes none.");
-    static final ConfigKey<Integer> BACKUP_KEEP = new ConfigKey<>(
-            "backup.keep",
-            ConfigType.number(1, 1_000),
-            "7",
-            "Number of scheduled backups to keep. A lower value affects existing backups only if it is set at run time.");
-
-    public static final ConfigKey<Long> STORE_TAKEOVER = new ConfigKey<>(
-            "object.store.takeover",
-            ConfigType.longNumber(0, 1L << 50),
-            "0",
-            "Takes the cluster's objects over from a stopped copy of the cluster whose last ownership epoch has at most this number.");
 
     public static final ConfigKey<Boolean> STORE_FROZEN = new ConfigKey<>(
             "object.store.frozen",
@@ -37,22 +21,10 @@ public final class DynamicOptions {
     public static final String FROZEN_MESSAGE = "the object store is frozen; once it has been moved, run"
             + " `balsa config alter --set object.store.frozen=false`";
 
-    /**
-     * The options that can delete backups or prevent them. They need the right to delete a backup, have one value for
-     * all brokers, and are never restored.
-     */
-    public static final List<String> OF_BACKUPS =
-            List.of(BACKUP_INTERVAL_MS.name(), BACKUP_KEEP.name(), STORE_TAKEOVER.name(), STORE_FROZEN.name());
-
     /** The defaults of topic options, which the configuration file may set too. */
     static final List<ConfigKey<?>> TOPIC_DEFAULTS = TopicOption.values().stream()
             .filter(option -> !option.brokerKey().isEmpty())
             .<ConfigKey<?>>map(DynamicOptions::topicDefault)
-            .toList();
-
-    /** The defaults of share groups, which the configuration file may set too. */
-    static final List<ConfigKey<?>> SHARE_DEFAULTS = GroupOptions.SHARE_DEFAULTS.stream()
-            .<ConfigKey<?>>map(DynamicOptions::groupDefault)
             .toList();
 
     /** In order of precedence, which is below that of the option's own name. */
@@ -62,24 +34,12 @@ public final class DynamicOptions {
             new Alias("log.roll.hours", TopicOption.SEGMENT_MS, 3_600_000, 1),
             new Alias("segment.bytes", TopicOption.SEGMENT_BYTES, 1, 1 << 20));
 
-    /** By name. */
-    public static final SortedMap<String, ConfigKey<?>> ALL = ConfigKey.byName(Stream.of(
-                    TOPIC_DEFAULTS,
-                    SHARE_DEFAULTS,
-                    List.of(
-                            BACKUP_INTERVAL_MS,
-                            BACKUP_KEEP,
-                            STORE_TAKEOVER,
-                            STORE_FROZEN,
-                            throttle(LEADER_THROTTLE),
-                            throttle(FOLLOWER_THROTTLE),
-                            groupDefault(GroupOptions.SESSION_TIMEOUT_MS),
-                            groupDefault(GroupOptions.HEARTBEAT_INTERVAL_MS)),
-                    KafkaOption.ALL.values().stream()
-                            .filter(KafkaOption::isDynamic)
-                            .map(KafkaOption::definition)
-                            .toList())
-            .flatMap(List::stream));
+    static final List<DeclaredOption> ALL = List.of(
+            DeclaredOption.of(STORE_FROZEN, DYNAMIC, GUARDS_BACKUPS),
+            DeclaredOption.of(throttle(LEADER_THROTTLE), DYNAMIC),
+            DeclaredOption.of(throttle(FOLLOWER_THROTTLE), DYNAMIC),
+            DeclaredOption.of(groupDefault(GroupOptions.SESSION_TIMEOUT_MS), DYNAMIC),
+            DeclaredOption.of(groupDefault(GroupOptions.HEARTBEAT_INTERVAL_MS), DYNAMIC));
 
     /**
      * Another name of a topic default, for the configuration file only.
@@ -128,7 +88,7 @@ public final class DynamicOptions {
                 : type;
     }
 
-    private static ConfigKey<?> groupDefault(ConfigKey<?> option) {
+    static ConfigKey<?> groupDefault(ConfigKey<?> option) {
         return new ConfigKey<>(
                 GroupOptions.BROKER_PREFIX + option.name(), option.type(), option.defaultText(), option.doc());
     }

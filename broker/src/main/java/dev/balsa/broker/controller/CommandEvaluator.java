@@ -109,12 +109,13 @@ final class CommandEvaluator {
             case AlterTopic alter ->
                 ConfigControl.decide(
                         image,
+                        settings.options(),
                         new ControllerCommand.AlterConfigs(
                                 ConfigScope.topic(alter.name()),
                                 ConfigChange.of(alter.set(), alter.reset()),
                                 false,
                                 alter.validateOnly()));
-            case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, alter);
+            case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, settings.options(), alter);
             case ControllerCommand.ForgetDeletedTopics remove -> TieredTopicControl.remove(remove.topicIds());
             case ControllerCommand.AdvanceOwnership(OwnershipEpoch epoch) ->
                 new CommandDecision(

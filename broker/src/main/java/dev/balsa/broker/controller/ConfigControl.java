@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.config.DynamicOptions;
-import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.DeclaredOption.Trait;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -43,26 +43,35 @@ final class ConfigControl {
 
     private ConfigControl() {}
 
-    static CommandDecision decide(MetadataImage image, ControllerCommand.AlterConfigs request) throws FailureException {
+    static CommandDecision decide(MetadataImage image, OptionCatalog catalog, ControllerCommand.AlterConfigs request)
+            throws FailureException {
         ConfigScope scope = request.scope();
         TopicImage topic =
                 scope.type() == ConfigScope.Type.TOPIC ? CommandEvaluator.requireUserTopic(image, scope.name()) : null;
         Map<String, String> before = topic == null ? image.configs(scope) : topic.configs();
+        Map<String, ConfigKey<?>> options = switch (scope.type()) {
+            case TOPIC -> TopicOption.ALL;
+            case BROKER -> catalog.dynamic();
+            case GROUP -> catalog.group();
+        };
         SortedMap<String, String> after =
-                apply(image, scope, request.replaces() ? Map.of() : before, request.changes());
+                apply(image, scope, options, request.replaces() ? Map.of() : before, request.changes());
         return topic == null
-                ? ofGroupOrBrokers(image, request, after)
+                ? ofGroupOrBrokers(image, catalog, request, after)
                 : ofTopic(image, topic, after, request.validateOnly());
     }
 
     private static CommandDecision ofGroupOrBrokers(
-            MetadataImage image, ControllerCommand.AlterConfigs request, SortedMap<String, String> after)
+            MetadataImage image,
+            OptionCatalog catalog,
+            ControllerCommand.AlterConfigs request,
+            SortedMap<String, String> after)
             throws FailureException {
         ConfigScope scope = request.scope();
         Map<String, String> before = image.configs(scope);
         List<MetadataRecord> records = new ArrayList<>();
         if (scope.type() == ConfigScope.Type.GROUP) {
-            DeadLetterTopics.updateOwner(request, after);
+            DeadLetterTopics.updateOwner(request, catalog.names(Trait.FAILS_RECORDS), after);
             records.addAll(DeadLetterTopics.choose(image, scope.name(), after));
         }
         if (before.isEmpty() && !after.isEmpty()) {
@@ -100,7 +109,7 @@ final class ConfigControl {
     static SortedMap<String, String> ofNewTopic(MetadataImage image, String name, Map<String, String> configs)
             throws FailureException {
         SortedMap<String, String> checked =
-                apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
+                apply(image, ConfigScope.topic(name), TopicOption.ALL, Map.of(), ConfigChange.of(configs, List.of()));
         checkLags(Map.of(), checked);
         return DeadLetterTopics.protect(image, name, checked);
     }
@@ -110,8 +119,10 @@ final class ConfigControl {
             MetadataImage image, String name, Map<String, String> original, Map<String, String> overrides)
             throws FailureException {
         ConfigScope scope = ConfigScope.topic(name);
-        SortedMap<String, String> before = apply(image, scope, Map.of(), ConfigChange.of(original, List.of()));
-        SortedMap<String, String> after = apply(image, scope, before, ConfigChange.of(overrides, List.of()));
+        SortedMap<String, String> before =
+                apply(image, scope, TopicOption.ALL, Map.of(), ConfigChange.of(original, List.of()));
+        SortedMap<String, String> after =
+                apply(image, scope, TopicOption.ALL, before, ConfigChange.of(overrides, List.of()));
         checkLags(before, after);
         return DeadLetterTopics.protect(image, name, after);
     }
@@ -139,12 +150,16 @@ final class ConfigControl {
     }
 
     private static SortedMap<String, String> apply(
-            MetadataImage image, ConfigScope scope, Map<String, String> before, List<ConfigChange> changes)
+            MetadataImage image,
+            ConfigScope scope,
+            Map<String, ConfigKey<?>> options,
+            Map<String, String> before,
+            List<ConfigChange> changes)
             throws FailureException {
         SortedMap<String, String> after = new TreeMap<>(before);
         Set<String> seen = new HashSet<>();
         for (ConfigChange change : changes) {
-            ConfigKey<?> option = requireOption(scope.type(), change.name());
+            ConfigKey<?> option = requireOption(scope.type(), options, change.name());
             if (!seen.add(option.name())) {
                 throw invalid(option.name() + " cannot be changed twice in one request");
             }
@@ -214,12 +229,8 @@ final class ConfigControl {
         }
     }
 
-    private static ConfigKey<?> requireOption(ConfigScope.Type type, String name) throws FailureException {
-        Map<String, ConfigKey<?>> options = switch (type) {
-            case TOPIC -> TopicOption.ALL;
-            case BROKER -> DynamicOptions.ALL;
-            case GROUP -> GroupOptions.ALL;
-        };
+    private static ConfigKey<?> requireOption(ConfigScope.Type type, Map<String, ConfigKey<?>> options, String name)
+            throws FailureException {
         ConfigKey<?> option = options.get(name);
         if (option != null) {
             return option;

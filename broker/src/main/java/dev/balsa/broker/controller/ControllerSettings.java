@@ -1,7 +1,9 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.security.access.ScramUser;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -16,6 +18,7 @@ import java.util.Optional;
  * @param hasObjectStore whether this node has one, and so allows tiered topics
  * @param firstAdministrator created once, with ACLs that allow everything
  * @param featureLevels the levels that this node supports
+ * @param options the options of brokers and groups that can be set
  */
 public record ControllerSettings(
         int defaultPartitions,
@@ -26,7 +29,8 @@ public record ControllerSettings(
         boolean growsInternalTopics,
         boolean hasObjectStore,
         Optional<ScramUser> firstAdministrator,
-        FeatureRange featureLevels) {
+        FeatureRange featureLevels,
+        OptionCatalog options) {
     /** The smallest replication factor that survives the loss of a broker. */
     public static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 
@@ -42,5 +46,6 @@ public record ControllerSettings(
             /* growsInternalTopics= */ true,
             /* hasObjectStore= */ true,
             /* firstAdministrator= */ Optional.empty(),
-            FeatureRange.SUPPORTED);
+            FeatureRange.SUPPORTED,
+            new OptionCatalog(/* ofFeatures= */ List.of()));
 }

@@ -28,11 +28,12 @@ final class DeadLetterTopics {
     private DeadLetterTopics() {}
 
     /** Records who has set the dead-letter topic or a failure option. Repeating a value takes it over. */
-    static void updateOwner(ControllerCommand.AlterConfigs request, Map<String, String> options) {
+    static void updateOwner(
+            ControllerCommand.AlterConfigs request, List<String> failureOptions, Map<String, String> options) {
         DeadLetterOwner caller = request.caller();
         request.changes().stream()
                 .map(change -> change.name())
-                .filter(name -> name.equals(OPTION) || DeadLetterOwner.FAILURE_OPTIONS.contains(name))
+                .filter(name -> name.equals(OPTION) || failureOptions.contains(name))
                 .forEach(name -> {
                     options.remove(DeadLetterOwner.keyOf(name));
                     if (caller != null && !options.getOrDefault(name, "").isEmpty()) {

@@ -65,9 +65,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
         return switch (request) {
             case RestoreRequest.CreateTopics create -> createTopics(create);
             case RestoreRequest.AddSettings add ->
-                add.settings().stream()
-                        .flatMap(new RestoredSettings(image)::add)
-                        .toList();
+                add.settings().stream().flatMap(restoredSettings()::add).toList();
             case RestoreRequest.ResetProducers(long next) ->
                 Stream.concat(
                                 deleteInternal(TopicName.TRANSACTIONS),
@@ -85,16 +83,18 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                         .flatMap(this::rollBack)
                         .toList();
             case RestoreRequest.RemoveSettings() ->
-                image.backups()
-                        .rollingBack()
-                        .map(new RestoredSettings(image)::remove)
-                        .orElse(List.of());
+                image.backups().rollingBack().map(restoredSettings()::remove).orElse(List.of());
         };
+    }
+
+    private RestoredSettings restoredSettings() {
+        return new RestoredSettings(image, settings.options());
     }
 
     private Stream<MetadataRecord> keep(StoredBackupJob job) {
         return Stream.concat(
-                forRestored(MetadataRecords::restoreFinished), Stream.of(new RestoredSettings(image).forget(job)));
+                forRestored(MetadataRecords::restoreFinished),
+                Stream.of(restoredSettings().forget(job)));
     }
 
     private Stream<MetadataRecord> rollBack(StoredBackupJob job) {
@@ -110,7 +110,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                                 .sorted()
                                 .filter(_ -> hasImported)
                                 .flatMap(this::deleteInternal),
-                        new RestoredSettings(image).remove(job).stream())
+                        restoredSettings().remove(job).stream())
                 .flatMap(records -> records);
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.DeclaredOption.Trait;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
  * Adds the users, ACLs, quotas and options of a backup, and removes them again if its restore fails. The job has a
  * hash of each one that it adds, so whatever an administrator sets meanwhile stays.
  */
-public record RestoredSettings(MetadataImage image) {
+public record RestoredSettings(MetadataImage image, OptionCatalog catalog) {
     private static final int MAX_REMOVALS = 1_000;
 
     /** Returns the hashes of the settings that the cluster lacks. */
@@ -60,7 +61,7 @@ public record RestoredSettings(MetadataImage image) {
     /** With the original's schedule, a drill would add backups of old records to the store as the newest ones. */
     private NavigableMap<String, String> missing(ConfigsChanged options) {
         NavigableMap<String, String> missing = new TreeMap<>(options.getConfigsMap());
-        DynamicOptions.OF_BACKUPS.forEach(missing::remove);
+        catalog.names(Trait.GUARDS_BACKUPS).forEach(missing::remove);
         image.configs(ConfigScope.of(options)).keySet().forEach(missing::remove);
         return missing;
     }

@@ -1,9 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.GroupOptions;
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The client that last set a group's dead-letter topic. Brokers write the group's dead letters with its rights.
@@ -17,17 +15,6 @@ public record DeadLetterOwner(String principal, String host) {
      */
     public static final String KEY = "errors.deadletterqueue.owner";
 
-    /** The options that can make records fail. Who has set each of them is stored in the same way. */
-    public static final List<String> FAILURE_OPTIONS = Stream.of(
-                    GroupOptions.SHARE_LOCK_MS,
-                    GroupOptions.SHARE_DELIVERY_LIMIT,
-                    GroupOptions.SHARE_RENEW_ENABLE,
-                    GroupOptions.SHARE_BACKOFF_MODE,
-                    GroupOptions.SHARE_BACKOFF_MS,
-                    GroupOptions.SHARE_BACKOFF_MAX_MS)
-            .map(option -> option.name())
-            .toList();
-
     /** Returns the key under which the client that has set the dead-letter topic or a failure option is stored. */
     public static String keyOf(String option) {
         return option.equals(GroupOptions.DEAD_LETTER_TOPIC.name()) ? KEY : KEY + "." + option;
@@ -37,7 +24,7 @@ public record DeadLetterOwner(String principal, String host) {
         return of(image, group, GroupOptions.DEAD_LETTER_TOPIC.name());
     }
 
-    /** Returns the client that has last set one of {@link #FAILURE_OPTIONS} or the dead-letter topic. */
+    /** Returns the client that has last set the dead-letter topic, or an option that can make records fail. */
     public static Optional<DeadLetterOwner> of(MetadataImage image, String group, String option) {
         return Optional.ofNullable(image.configs(ConfigScope.group(group)).get(keyOf(option)))
                 .map(text -> text.split(" ", 2))

@@ -2,6 +2,7 @@ package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.config.ConfigType;
 import java.util.Comparator;
 import java.util.Objects;
 
@@ -9,7 +10,7 @@ import java.util.Objects;
 public final class ShareOptions {
     private ShareOptions() {}
 
-    /** @param option one of {@link GroupOptions} */
+    /** @param option a group option that has a default */
     public static <T> T get(MetadataImage image, String group, ConfigKey<T> option) {
         String own = image.configs(ConfigScope.group(group)).get(option.name());
         return option.parse(own == null ? byDefault(image, option) : own);
@@ -18,7 +19,8 @@ public final class ShareOptions {
     /** If the brokers' files disagree, the largest value applies: one file must not make records drop sooner. */
     private static String byDefault(MetadataImage image, ConfigKey<?> option) {
         String builtIn = Objects.requireNonNull(option.defaultText());
-        if (!GroupOptions.SHARE_DEFAULTS.contains(option)) {
+        // Only numbers can have a broker option for their default.
+        if (option.type().kind() != ConfigType.Kind.INT) {
             return builtIn;
         }
         String name = GroupOptions.BROKER_PREFIX + option.name();

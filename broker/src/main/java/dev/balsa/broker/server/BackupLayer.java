@@ -133,6 +133,7 @@ record BackupLayer(
                 new ControllerCommand.CreateInternalTopic(
                         TransactionCoordinators.TOPIC, settings.transactionTopicPartitions(), factor),
                 settings.authorization().isEnabled(),
+                settings.config().catalog(),
                 context.dependencies().ids(),
                 thread));
     }

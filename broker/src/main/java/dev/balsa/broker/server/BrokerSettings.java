@@ -2,12 +2,14 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.memory.HttpBudget;
+import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
@@ -25,6 +27,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.retention.TopicPolicies;
+import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.replication.retention.QueueStateLimit;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -57,6 +60,9 @@ import java.util.stream.Stream;
 
 /** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
+    /** The options of the core and of every feature. */
+    public static final OptionCatalog OPTIONS = new OptionCatalog(List.of(QueueKeys.ALL, BackupKeys.ALL));
+
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
@@ -388,7 +394,8 @@ public final class BrokerSettings {
                 groupTopicReplicationFactor() == 0,
                 hasObjectStore,
                 FirstAdministrator.read(config, salts),
-                featureLevels);
+                featureLevels,
+                config.catalog());
     }
 
     HeapBudget heap(long heapBytes, Map<HeapUse, Long> platformMaximums) {

@@ -21,6 +21,7 @@ import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.SimulatedObjects;
 import dev.balsa.log.RemoteSegment;
@@ -83,7 +84,7 @@ class GarbageCollectorTest {
                     /* peers= */ null,
                     NoStorePeers.create(),
                     objects,
-                    assertDoesNotThrow(new ConfigReader()::read),
+                    assertDoesNotThrow(new ConfigReader(BrokerSettings.OPTIONS)::read),
                     objects::schedule,
                     clock,
                     clock,

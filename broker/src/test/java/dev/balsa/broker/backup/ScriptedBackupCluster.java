@@ -28,6 +28,7 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
 import dev.balsa.proto.internal.v1.AdvanceCutResponse;
@@ -90,7 +91,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
                 new BackupPeers(new GrpcPeerCalls(handlers, _ -> null)),
                 NoStorePeers.create(),
                 this,
-                new ConfigReader().read(),
+                new ConfigReader(BrokerSettings.OPTIONS).read(),
                 thread,
                 () -> nanos,
                 () -> ClusterTime.of(clockOffsetMs + TimeUnit.NANOSECONDS.toMillis(nanos)),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -27,7 +28,7 @@ class ConfigReaderTest {
     Path directory;
 
     private static BrokerConfig read(Map<String, String> overrides) throws ConfigException {
-        return new ConfigReader().overrides(overrides).read();
+        return new ConfigReader(BrokerSettings.OPTIONS).overrides(overrides).read();
     }
 
     private static List<String> problems(ConfigReader reader) {
@@ -35,7 +36,7 @@ class ConfigReaderTest {
     }
 
     static Stream<ConfigKey<?>> keys() {
-        return BrokerKeys.ALL.stream();
+        return BrokerSettings.OPTIONS.file().stream();
     }
 
     @ParameterizedTest
@@ -54,7 +55,7 @@ class ConfigReaderTest {
     void optionNamesAreUnique() {
         Set<String> names = new HashSet<>();
         Set<String> variables = new HashSet<>();
-        for (ConfigKey<?> key : BrokerKeys.ALL) {
+        for (ConfigKey<?> key : BrokerSettings.OPTIONS.file()) {
             assertTrue(names.add(key.name()) && !KafkaOption.ALL.containsKey(key.name()), key.name());
             assertTrue(variables.add(EnvironmentNames.of(key.name())), EnvironmentNames.of(key.name()));
         }
@@ -64,7 +65,7 @@ class ConfigReaderTest {
     void laterLayersWin() throws Exception {
         Path file = directory.resolve("broker.properties");
         Files.writeString(file, "num.partitions=2\njournal.files = 8\nbroker.rack=file\n");
-        BrokerConfig config = new ConfigReader()
+        BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS)
                 .file(file)
                 .environment(Map.of("BALSA_JOURNAL_FILES", "16", "BALSA_BROKER_RACK", "env", "PATH", "x"))
                 .overrides(Map.of("broker.rack", "command"))
@@ -81,7 +82,7 @@ class ConfigReaderTest {
     void reportsAllErrorsWithRemedies() throws IOException {
         Path file = directory.resolve("broker.properties");
         Files.writeString(file, "num.partition=2\njournal.files=1\nlistener=9092\nzzz=1\nlog.dir=a\nlog.dir=b\n");
-        List<String> problems = problems(new ConfigReader().file(file));
+        List<String> problems = problems(new ConfigReader(BrokerSettings.OPTIONS).file(file));
         assertEquals(5, problems.size(), problems.toString());
         assertTrue(
                 problems.stream().anyMatch(text -> text.contains("did you mean num.partitions?")), problems::toString);
@@ -94,20 +95,24 @@ class ConfigReaderTest {
 
     @Test
     void reportsUnreadableFiles() throws IOException {
-        assertTrue(problems(new ConfigReader().file(directory.resolve("none")))
+        assertTrue(problems(new ConfigReader(BrokerSettings.OPTIONS).file(directory.resolve("none")))
                 .getFirst()
                 .contains("there is no configuration file"));
         Path latin = directory.resolve("latin.properties");
         Files.write(latin, new byte[] {'a', '=', (byte) 0xE4, '\n'});
-        assertTrue(problems(new ConfigReader().file(latin)).getFirst().contains("not UTF-8"));
+        assertTrue(problems(new ConfigReader(BrokerSettings.OPTIONS).file(latin))
+                .getFirst()
+                .contains("not UTF-8"));
         Path broken = directory.resolve("broken.properties");
         Files.writeString(broken, "a=\\u12\n");
-        assertTrue(problems(new ConfigReader().file(broken)).getFirst().contains("cannot be read"));
+        assertTrue(problems(new ConfigReader(BrokerSettings.OPTIONS).file(broken))
+                .getFirst()
+                .contains("cannot be read"));
     }
 
     @Test
     void warnsAboutUnknownVariables() throws ConfigException {
-        ConfigReader reader = new ConfigReader()
+        ConfigReader reader = new ConfigReader(BrokerSettings.OPTIONS)
                 .environment(Map.of(
                         "BALSA_JOURNAL_FILE", "9", "BALSA_BOOTSTRAP", "h:1", "HOME", "/", "BALSA_ZOOKEEPER", "x"));
         reader.read();
@@ -122,7 +127,7 @@ class ConfigReaderTest {
     @ParameterizedTest
     @ValueSource(strings = {"BALSA", "BALSA_HTTP", "BALSA_BROKER", "BALSA_METRICS", "BALSA_LISTENER"})
     void ignoresKubernetesServiceVariables(String service) throws ConfigException {
-        ConfigReader reader = new ConfigReader()
+        ConfigReader reader = new ConfigReader(BrokerSettings.OPTIONS)
                 .environment(Map.of(
                         service + "_PORT", "tcp://10.0.0.1:9092",
                         service + "_PORT_9092_TCP_ADDR", "10.0.0.1",
@@ -130,7 +135,7 @@ class ConfigReaderTest {
                         service + "_SERVICE_PORT_CLIENT", "9092"));
         BrokerConfig config = reader.read();
         assertEquals(List.of(), reader.warnings());
-        BrokerKeys.ALL.forEach(key -> assertEquals(ConfigSource.DEFAULT, config.source(key)));
+        BrokerSettings.OPTIONS.file().forEach(key -> assertEquals(ConfigSource.DEFAULT, config.source(key)));
     }
 
     @ParameterizedTest
@@ -144,7 +149,7 @@ class ConfigReaderTest {
     void rejectsInvalidSizes(String text) {
         assertEquals(
                 1,
-                problems(new ConfigReader().overrides(Map.of("message.max.bytes", text)))
+                problems(new ConfigReader(BrokerSettings.OPTIONS).overrides(Map.of("message.max.bytes", text)))
                         .size());
     }
 
@@ -167,11 +172,11 @@ class ConfigReaderTest {
                 read(Map.of("process.roles", "controller, broker")).get(BrokerKeys.PROCESS_ROLES));
         assertEquals(
                 1,
-                problems(new ConfigReader().overrides(Map.of("process.roles", "broker,broker")))
+                problems(new ConfigReader(BrokerSettings.OPTIONS).overrides(Map.of("process.roles", "broker,broker")))
                         .size());
         assertEquals(
                 1,
-                problems(new ConfigReader().overrides(Map.of("process.roles", "leader")))
+                problems(new ConfigReader(BrokerSettings.OPTIONS).overrides(Map.of("process.roles", "leader")))
                         .size());
     }
 
@@ -207,11 +212,11 @@ class ConfigReaderTest {
 
     @Test
     void acceptsKafkaOptionsUnlessTheyMakeAPromise() throws ConfigException {
-        ConfigReader reader =
-                new ConfigReader().overrides(Map.of("num.io.threads", "16", "delete.topic.enable", "true"));
+        ConfigReader reader = new ConfigReader(BrokerSettings.OPTIONS)
+                .overrides(Map.of("num.io.threads", "16", "delete.topic.enable", "true"));
         assertEquals("16", reader.read().explicit().get("num.io.threads"));
         assertEquals(1, reader.warnings().size());
-        List<String> problems = problems(new ConfigReader()
+        List<String> problems = problems(new ConfigReader(BrokerSettings.OPTIONS)
                 .overrides(Map.of(
                         "delete.topic.enable", "false", "min.insync.replicas", "3", "ssl.key.password", "s3cret")));
         assertEquals(3, problems.size());

@@ -18,6 +18,8 @@ import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.queue.config.QueueOptions;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.testing.Copy;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,8 +40,13 @@ class QueueControlTest {
     private static final String MARK = "errors.deadletterqueue.group.enable";
     private static final ConfigScope GROUP = ConfigScope.group("g");
 
-    private final CommandEvaluator evaluator =
-            new CommandEvaluator(ControllerSettings.DEFAULT, _ -> true, UUID::randomUUID, List.of(1));
+    private final CommandEvaluator evaluator = new CommandEvaluator(
+            Copy.of(ControllerSettings.DEFAULT)
+                    .with(ControllerSettings::options, BrokerSettings.OPTIONS)
+                    .build(),
+            _ -> true,
+            UUID::randomUUID,
+            List.of(1));
     private MetadataImage image = MetadataImage.EMPTY;
 
     @BeforeEach

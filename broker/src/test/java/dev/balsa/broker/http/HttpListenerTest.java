@@ -9,6 +9,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.metric.Samples;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.testing.HangGuard;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -149,8 +150,9 @@ class HttpListenerTest implements NodeAccess {
 
     @Override
     public BrokerConfig config() {
-        return assertDoesNotThrow(
-                () -> new ConfigReader().overrides(Map.of("log.dir", "unused")).read());
+        return assertDoesNotThrow(() -> new ConfigReader(BrokerSettings.OPTIONS)
+                .overrides(Map.of("log.dir", "unused"))
+                .read());
     }
 
     @Override

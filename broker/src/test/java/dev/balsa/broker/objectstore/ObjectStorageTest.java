@@ -14,6 +14,7 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.objectstore.ObjectStorage.Pool;
 import dev.balsa.broker.objectstore.SharedObjectStorage.Expected;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.log.io.ObjectStoreException.Kind;
@@ -238,7 +239,7 @@ class ObjectStorageTest {
         "s3.endpoint,https://id:secret@host"
     })
     void invalidUrlIsNotRepeated(String option, String url) {
-        ConfigReader reader = new ConfigReader().overrides(Map.of("object.store." + option, url));
+        ConfigReader reader = new ConfigReader(BrokerSettings.OPTIONS).overrides(Map.of("object.store." + option, url));
         assertFalse(
                 assertThrows(ConfigException.class, reader::read).getMessage().contains("secret"));
     }

@@ -10,6 +10,7 @@ import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.security.CertificateAuthority.Issued;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.tls.Pem;
 import dev.balsa.common.tls.TlsIdentity;
 import java.io.IOException;
@@ -103,7 +104,8 @@ class TlsFilesTest {
 
     private static void assertProblem(Map<String, String> options, String expected) throws ConfigException {
         List<String> problems = new ArrayList<>();
-        SecuritySettings.of(new ConfigReader().overrides(options).read(), problems);
+        SecuritySettings.of(
+                new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read(), problems);
         assertTrue(problems.toString().contains(expected), problems::toString);
     }
 

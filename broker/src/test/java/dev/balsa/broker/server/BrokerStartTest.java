@@ -51,7 +51,9 @@ class BrokerStartTest {
 
     private static void startAndStop(Map<String, String> options) throws Exception {
         try (Node node = Node.start(
-                BrokerSettings.of(new ConfigReader().overrides(options).read()),
+                BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
+                        .overrides(options)
+                        .read()),
                 BrokerDependencies.system(),
                 _ -> {})) {
             Awaitility.await()

@@ -2,7 +2,7 @@ package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.DeclaredOption.Trait;
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.common.config.ConfigKey;
@@ -20,21 +20,23 @@ class EffectTest {
     @Test
     void everyOptionIsClassified() {
         Set<String> options = new TreeSet<>();
-        Stream.of(TopicOption.ALL, GroupOptions.ALL, DynamicOptions.ALL)
+        Stream.of(TopicOption.ALL, BrokerSettings.OPTIONS.group(), BrokerSettings.OPTIONS.dynamic())
                 .flatMap(all -> all.values().stream())
                 .filter(ConfigKey::hasEffect)
                 .forEach(option -> options.add(option.name()));
         TopicOption.values().stream()
                 .filter(option -> !option.brokerKey().equals(option.key()))
                 .forEach(option -> options.remove(option.brokerKey()));
-        GroupOptions.ALL.keySet().forEach(name -> options.remove(GroupOptions.BROKER_PREFIX + name));
+        BrokerSettings.OPTIONS.group().keySet().forEach(name -> options.remove(GroupOptions.BROKER_PREFIX + name));
         assertEquals(options, Effect.OF_OPTIONS.keySet());
     }
 
     @Test
     void administrativeOptionsNeedAlterOnTheCluster() {
         assertEquals(
-                DynamicOptions.OF_BACKUPS.stream().sorted().toList(),
+                BrokerSettings.OPTIONS.names(Trait.GUARDS_BACKUPS).stream()
+                        .sorted()
+                        .toList(),
                 Effect.ADMINISTRATIVE
                         .names()
                         .filter(Effect.OF_OPTIONS::containsKey)

@@ -22,7 +22,7 @@ class FaultInjectionWiringTest {
 
     private FaultInjection injection(boolean isEnabled) throws Exception {
         return FaultInjection.of(
-                BrokerSettings.of(new ConfigReader()
+                BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
                         .overrides(Map.of(
                                 "log.dir", directory.toString(), "fault.injection.enable", Boolean.toString(isEnabled)))
                         .read()),

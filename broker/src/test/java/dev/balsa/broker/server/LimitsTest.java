@@ -488,8 +488,9 @@ class LimitsTest {
 
     @Test
     void connectionsLeaveFileDescriptorsToStorageAndRoomForTheOperator() throws Exception {
-        BrokerSettings settings = BrokerSettings.of(
-                new ConfigReader().overrides(Map.of("log.dir", "data")).read());
+        BrokerSettings settings = BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
+                .overrides(Map.of("log.dir", "data"))
+                .read());
         assertEquals(4_000, settings.maxConnections(65_536, 3));
         ConnectionBudget budget =
                 new ConnectionBudget(() -> settings.maxConnections(4_096, 3), HeapAccount.fixed(1 << 30));

@@ -167,7 +167,9 @@ public final class LocalBrokers implements AutoCloseable {
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
         BrokerDependencies system = BrokerDependencies.system();
         Node node = Node.start(
-                BrokerSettings.of(new ConfigReader().overrides(options).read()),
+                BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
+                        .overrides(options)
+                        .read()),
                 new BrokerDependencies(
                         system.clock(),
                         system.wallClock(),

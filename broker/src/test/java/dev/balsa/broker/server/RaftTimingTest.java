@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Raft timing derived from the election timeout. */
 class RaftTimingTest {
     private static BrokerSettings settings(int electionTimeoutMs) throws Exception {
-        return BrokerSettings.of(new ConfigReader()
+        return BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
                 .overrides(
                         Map.of("node.id", "1", "log.dir", "never-made", "election.timeout.ms", "" + electionTimeoutMs))
                 .read());

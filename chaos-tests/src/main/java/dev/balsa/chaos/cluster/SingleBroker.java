@@ -45,7 +45,7 @@ public final class SingleBroker implements AutoCloseable {
         Node started;
         try {
             started = Node.start(
-                    BrokerSettings.of(new ConfigReader()
+                    BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
                             .overrides(Map.of(
                                     "node.id",
                                     "1",

@@ -455,7 +455,7 @@ final class SimulatedMachine {
     }
 
     private BrokerSettings settings() throws ConfigException {
-        BrokerSettings settings = BrokerSettings.of(new ConfigReader()
+        BrokerSettings settings = BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
                 .overrides(mistake.options(
                         id,
                         controllers,

@@ -76,7 +76,7 @@ class BrokerOptionsTest {
     }
 
     private BrokerConfig parse(List<String> lines) throws Exception {
-        return new ConfigReader()
+        return new ConfigReader(BrokerSettings.OPTIONS)
                 .file(Files.write(directory.resolve("broker.properties"), lines))
                 .read();
     }

@@ -4,6 +4,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.server.BrokerServer;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
@@ -24,7 +25,8 @@ public final class BrokerMain {
 
     private static int run(Path file) {
         try {
-            ConfigReader reader = new ConfigReader().file(file).environment(System.getenv());
+            ConfigReader reader =
+                    new ConfigReader(BrokerSettings.OPTIONS).file(file).environment(System.getenv());
             reader.warnings().forEach(warning -> System.err.println("warning: " + warning));
             return run(read(reader));
         } catch (IOException | RuntimeException e) {

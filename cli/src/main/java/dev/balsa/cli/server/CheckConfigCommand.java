@@ -1,7 +1,6 @@
 package dev.balsa.cli.server;
 
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigSource;
 import dev.balsa.broker.server.BrokerSettings;
@@ -35,7 +34,7 @@ final class CheckConfigCommand implements Callable<Integer> {
         BrokerConfig config = configuration.read(terminal);
         Table table = new Table("OPTION", "VALUE", "SOURCE", "ALLOWED", "DESCRIPTION");
         List<Row> rows = new ArrayList<>();
-        for (ConfigKey<?> key : BrokerKeys.ALL) {
+        for (ConfigKey<?> key : config.catalog().file()) {
             ConfigSource source = config.source(key);
             rows.add(new Row(
                     key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc()));

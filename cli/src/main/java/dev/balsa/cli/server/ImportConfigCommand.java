@@ -61,7 +61,8 @@ final class ImportConfigCommand implements Callable<Integer> {
             }
         }
         try {
-            BrokerSettings.of(new ConfigReader().overrides(options).read());
+            BrokerSettings.of(
+                    new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read());
         } catch (ConfigException e) {
             problems.addAll(e.problems());
         }

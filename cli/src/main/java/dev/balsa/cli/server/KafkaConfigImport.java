@@ -1,10 +1,10 @@
 package dev.balsa.cli.server;
 
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.BrokerOptions;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.KafkaOption;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.server.ImportedOption.Outcome;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
@@ -107,12 +107,16 @@ final class KafkaConfigImport {
     }
 
     private static ImportedOption unchanged(String name, String value) {
-        ConfigKey<?> option = KafkaOption.of(name).map(KafkaOption::definition).orElse(BrokerOptions.ALL.get(name));
+        ConfigKey<?> option = KafkaOption.of(name)
+                .map(KafkaOption::definition)
+                .orElse(BrokerSettings.OPTIONS.broker().get(name));
         if (option == null) {
             return ImportedOption.dropped(name, "Neither Balsa nor Kafka 4.4 has this option.");
         }
         try {
-            new ConfigReader().overrides(Map.of(name, value)).read();
+            new ConfigReader(BrokerSettings.OPTIONS)
+                    .overrides(Map.of(name, value))
+                    .read();
         } catch (ConfigException e) {
             return ImportedOption.unresolved(
                     name,

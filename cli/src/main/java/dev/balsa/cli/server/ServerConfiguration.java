@@ -2,6 +2,7 @@ package dev.balsa.cli.server;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
 import dev.balsa.cli.process.BrokerMain;
@@ -30,7 +31,7 @@ final class ServerConfiguration {
     }
 
     BrokerConfig read(Terminal terminal) {
-        ConfigReader reader = new ConfigReader();
+        ConfigReader reader = new ConfigReader(BrokerSettings.OPTIONS);
         if (file != null) {
             reader.file(file);
         }

@@ -9,6 +9,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.Balsa;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -61,7 +62,8 @@ class ImportConfigTest {
                                 .lines()
                                 .anyMatch(comment -> comment.matches("# \\w+ " + line.split("=")[0] + "(:.*)?")),
                         line));
-        return new ConfigReader().file(Files.writeString(directory.resolve("broker.properties"), out.toString()));
+        return new ConfigReader(BrokerSettings.OPTIONS)
+                .file(Files.writeString(directory.resolve("broker.properties"), out.toString()));
     }
 
     @Test

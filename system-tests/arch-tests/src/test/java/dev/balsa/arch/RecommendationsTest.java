@@ -2,10 +2,10 @@ package dev.balsa.arch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.config.DynamicOptions;
-import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.Balsa;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
@@ -64,16 +64,16 @@ class RecommendationsTest {
     private final Set<String> options = Stream.concat(
                     Stream.of(
                                     topicOptions,
-                                    GroupOptions.ALL.keySet(),
+                                    BrokerSettings.OPTIONS.group().keySet(),
                                     Set.of(
                                             DIRECTORY_ID,
-                                            DynamicOptions.STORE_TAKEOVER.name(),
+                                            BackupKeys.STORE_TAKEOVER.name(),
                                             DynamicOptions.STORE_FROZEN.name(),
                                             DynamicOptions.LEADER_THROTTLE,
                                             DynamicOptions.FOLLOWER_THROTTLE))
                             .flatMap(Set::stream),
                     Stream.of(
-                                    BrokerKeys.ALL,
+                                    BrokerSettings.OPTIONS.file(),
                                     ProducerConfig.TABLE.options(),
                                     ConsumerConfig.TABLE.options(),
                                     AdminOptions.TABLE.options())

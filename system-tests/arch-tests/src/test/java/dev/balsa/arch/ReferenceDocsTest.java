@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.KafkaOption;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.config.SecurityOptions;
@@ -42,7 +41,7 @@ class ReferenceDocsTest {
 
     @Test
     void brokerAndClientOptionsAreCurrent() throws IOException {
-        check(CONFIGURATION, "broker", options(BrokerKeys.ALL));
+        check(CONFIGURATION, "broker", options(BrokerSettings.OPTIONS.file()));
         check(CONFIGURATION, "producer", options(withoutSecurity(ProducerConfig.TABLE)));
         check(CONFIGURATION, "consumer", options(withoutSecurity(ConsumerConfig.TABLE)));
         check(CONFIGURATION, "client-security", options(SecurityOptions.KEYS));
@@ -59,7 +58,7 @@ class ReferenceDocsTest {
     @Test
     void topicOptionsAreCurrent() throws IOException {
         check(CONFIGURATION, "topic", definitions(TopicOption.values().stream().map(TopicOption::definition)));
-        check(CONFIGURATION, "group", definitions(GroupOptions.ALL.values().stream()));
+        check(CONFIGURATION, "group", definitions(BrokerSettings.OPTIONS.group().values().stream()));
     }
 
     @Test

@@ -7,9 +7,9 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.BrokerOptions;
-import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.DeclaredOption.Trait;
 import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.controller.ConfigChange;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
@@ -53,6 +53,7 @@ public final class ConfigApi {
     private final MetadataPropagation propagation;
     private final TopicDefaultsCache topicDefaults;
     private final BrokerConfig config;
+    private final OptionCatalog catalog;
     private final int brokerId;
     private final AccessControl accessControl;
     private final OptionDescriptions descriptions;
@@ -70,6 +71,7 @@ public final class ConfigApi {
         this.propagation = propagation;
         this.topicDefaults = topicDefaults;
         this.config = config;
+        this.catalog = config.catalog();
         this.brokerId = brokerId;
         this.accessControl = accessControl;
         this.descriptions = new OptionDescriptions(config, brokerId);
@@ -195,25 +197,27 @@ public final class ConfigApi {
     }
 
     /** Kafka's AlterConfigs replaces all options, so a tool has to repeat the values that it does not change. */
-    private static boolean changesBackups(Map<String, String> current, List<ConfigChange> changes, boolean replaces) {
+    private boolean changesBackups(Map<String, String> current, List<ConfigChange> changes, boolean replaces) {
         Map<String, String> after = new HashMap<>(replaces ? Map.of() : current);
         changes.forEach(change -> after.compute(
                 change.name(), (_, _) -> change.operation() == ConfigChange.Operation.DELETE ? null : change.value()));
-        return DynamicOptions.OF_BACKUPS.stream().anyMatch(name -> !Objects.equals(current.get(name), after.get(name)));
+        return catalog.names(Trait.GUARDS_BACKUPS).stream()
+                .anyMatch(name -> !Objects.equals(current.get(name), after.get(name)));
     }
 
     /** Checks a change against the configuration file. The controller validates the rest. */
     private void check(ConfigScope scope, ConfigChange change) throws FailureException {
         String name = change.name();
         if (scope.type() == ConfigScope.Type.BROKER) {
-            if (BrokerOptions.ALL.containsKey(name) && !DynamicOptions.ALL.containsKey(name)) {
-                throw Failures.invalid(name + " cannot be changed at run time; " + BrokerOptions.remedyFor(name))
+            if (catalog.broker().containsKey(name) && !catalog.dynamic().containsKey(name)) {
+                throw Failures.invalid(name + " cannot be changed at run time; " + OptionCatalog.remedyFor(name))
                         .toException();
             }
-            ConfigKey<?> option = DynamicOptions.ALL.get(name);
+            ConfigKey<?> option = catalog.dynamic().get(name);
             if (option != null
                     && option.hasEffect()
-                    && (name.startsWith(GroupOptions.BROKER_PREFIX) || DynamicOptions.OF_BACKUPS.contains(name))
+                    && (name.startsWith(GroupOptions.BROKER_PREFIX)
+                            || catalog.names(Trait.GUARDS_BACKUPS).contains(name))
                     && !scope.equals(ConfigScope.CLUSTER)) {
                 throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
                         .toException();

@@ -4,9 +4,9 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.BrokerOptions;
-import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.DeclaredOption.Trait;
 import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -46,11 +46,13 @@ final class OptionDescriptions {
     private final Map<Integer, Unset> unset = new ConcurrentHashMap<>();
 
     private final BrokerConfig config;
+    private final OptionCatalog catalog;
     private final Map<String, String> file;
     private final int brokerId;
 
     OptionDescriptions(BrokerConfig config, int brokerId) {
         this.config = config;
+        this.catalog = config.catalog();
         this.file = config.explicit();
         this.brokerId = brokerId;
     }
@@ -91,16 +93,16 @@ final class OptionDescriptions {
     }
 
     List<OptionEntry> group(MetadataImage image, ConfigScope group) {
-        return GroupOptions.ALL.values().stream()
+        return catalog.group().values().stream()
                 .map(option -> {
                     ConfigKey<?> byDefault =
-                            BrokerOptions.ALL.getOrDefault(GroupOptions.BROKER_PREFIX + option.name(), option);
+                            catalog.broker().getOrDefault(GroupOptions.BROKER_PREFIX + option.name(), option);
                     OptionEntry.Builder entry = entry(
                             option,
                             Stream.concat(
                                     OptionSetting.in(image.configs(group), option.name(), Source.GROUP),
                                     settings(image, brokerId, byDefault)));
-                    if (GroupOptions.SHARE_DEFAULTS.contains(option)) {
+                    if (catalog.names(Trait.BROKER_DEFAULT).contains(option.name())) {
                         // Another broker's file may decide.
                         entry.setValue(String.valueOf(ShareOptions.get(image, group.name(), option)));
                     }
@@ -111,7 +113,7 @@ final class OptionDescriptions {
 
     /** As in Kafka, only the options that are set for all brokers. */
     List<OptionEntry> cluster(MetadataImage image) {
-        return DynamicOptions.ALL.values().stream()
+        return catalog.dynamic().values().stream()
                 .filter(option -> image.configs(ConfigScope.CLUSTER).containsKey(option.name()))
                 .map(option -> entry(option, settings(image, -1, option)).build())
                 .toList();
@@ -119,11 +121,13 @@ final class OptionDescriptions {
 
     List<OptionEntry> broker(MetadataImage image) {
         Map<String, OptionEntry.Builder> entries = new TreeMap<>();
-        BrokerOptions.ALL.forEach((name, option) -> entries.put(
-                name,
-                entry(option, settings(image, brokerId, option)).setReadOnly(!DynamicOptions.ALL.containsKey(name))));
+        catalog.broker()
+                .forEach((name, option) -> entries.put(
+                        name,
+                        entry(option, settings(image, brokerId, option))
+                                .setReadOnly(!catalog.dynamic().containsKey(name))));
         for (TopicOption<?> option : TopicOption.values()) {
-            ConfigKey<?> definition = DynamicOptions.ALL.get(option.brokerKey());
+            ConfigKey<?> definition = catalog.dynamic().get(option.brokerKey());
             if (definition != null) {
                 TopicDefaults.Value value = TopicDefaults.ofBroker(image, brokerId, file, option);
                 entries.put(
@@ -132,7 +136,7 @@ final class OptionDescriptions {
             }
         }
         derived(image).forEach((name, value) -> entries.computeIfPresent(name, (_, entry) -> entry.setValue(value)));
-        BrokerOptions.EQUIVALENTS.forEach((name, own) -> entries.computeIfPresent(
+        OptionCatalog.EQUIVALENTS.forEach((name, own) -> entries.computeIfPresent(
                 name,
                 (_, entry) ->
                         entry.setValue(Objects.requireNonNull(entries.get(own)).getValue())));

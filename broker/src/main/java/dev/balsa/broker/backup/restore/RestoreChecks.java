@@ -1,8 +1,8 @@
 package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.backup.BackupSchedule;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.error.Failure;
@@ -151,14 +151,14 @@ final class RestoreChecks {
      * Returns the options of {@code balsa backup schedule} for the original's schedule, unless this cluster has one.
      */
     static String omittedSchedule(RestorePlan plan, MetadataImage image) {
-        String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
+        String interval = BackupKeys.INTERVAL_MS.name();
         for (MetadataRecord setting : plan.settings()) {
             Map<String, String> options = setting.getConfigsChanged().getConfigsMap();
             if (setting.hasConfigsChanged()
                     && ConfigScope.of(setting.getConfigsChanged()).equals(ConfigScope.CLUSTER)
                     && !image.configs(ConfigScope.CLUSTER).containsKey(interval)
                     && !options.getOrDefault(interval, "0").equals("0")) {
-                String keep = options.get(BrokerKeys.BACKUP_KEEP.name());
+                String keep = options.get(BackupKeys.KEEP.name());
                 return "--every " + Math.ceilDiv(Long.parseLong(options.getOrDefault(interval, "0")), 1_000) + "s"
                         + (keep == null ? "" : " --keep " + keep);
             }

@@ -2,6 +2,7 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.backup.ControlThread;
+import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -30,6 +31,7 @@ public record RestoreDependencies(
         ControllerCommand.CreateInternalTopic groupTopic,
         ControllerCommand.CreateInternalTopic transactionTopic,
         boolean enforcesAcls,
+        OptionCatalog options,
         Supplier<UUID> ids,
         ControlThread thread) {
     /** The ids of the brokers that can host replicas. */

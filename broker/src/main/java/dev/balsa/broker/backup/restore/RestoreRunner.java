@@ -156,7 +156,8 @@ final class RestoreRunner implements JobRunner {
         }
         job.phase("restoring users, ACLs and options");
         Set<Long> added = new TreeSet<>(job.stored().getAddedSettingsList());
-        added.addAll(new RestoredSettings(dependencies.metadata().image()).missing(plan.settings()));
+        added.addAll(
+                new RestoredSettings(dependencies.metadata().image(), dependencies.options()).missing(plan.settings()));
         return tasks.run(() -> job.update(stored -> stored.toBuilder()
                         .clearAddedSettings()
                         .addAllAddedSettings(added)

@@ -1,7 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -107,7 +106,7 @@ public record ObjectStoreHealth(ObjectStorage objects, List<User> users) impleme
     /** Returns {@link BrokerReport#storeOptions}. */
     static Map<String, String> options(BrokerConfig config, MetadataImage image) {
         Map<String, String> options = new TreeMap<>();
-        for (ConfigKey<?> key : BrokerKeys.ALL) {
+        for (ConfigKey<?> key : config.catalog().file()) {
             if (key.name().startsWith("object.store.") || key.name().startsWith("backup.")) {
                 Object value = config.get(key);
                 options.put(key.name(), value instanceof Optional<?> _ ? config.text(key) : value.toString());

@@ -5,7 +5,6 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -14,6 +13,7 @@ import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.queue.leader.ShareAck;
 import dev.balsa.broker.queue.leader.ShareRequest;
 import dev.balsa.broker.security.access.AclOperation;
@@ -193,7 +193,7 @@ final class Acknowledgements {
     }
 
     private boolean allowsRenew() {
-        return ShareOptions.get(shared.metadata().image(), request.getGroup(), GroupOptions.SHARE_RENEW_ENABLE);
+        return ShareOptions.get(shared.metadata().image(), request.getGroup(), QueueKeys.RENEW_ENABLE);
     }
 
     private CompletableFuture<?> forward(int leaderId, List<Item> items) {

@@ -13,6 +13,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Resource;
@@ -36,7 +37,7 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
         Access access = accessControl.of(context);
         require(access, AclOperation.READ, origin.topic());
         require(access, AclOperation.WRITE, target);
-        for (String option : DeadLetterOwner.FAILURE_OPTIONS) {
+        for (String option : QueueKeys.FAILURE_OPTIONS) {
             DeadLetterOwner author =
                     DeadLetterOwner.of(image, origin.group(), option).orElse(owner);
             if (!author.equals(owner)) {

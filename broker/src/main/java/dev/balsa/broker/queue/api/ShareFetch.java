@@ -7,12 +7,12 @@ import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.api.ShareSession.Supply;
+import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.queue.config.QueueOptions;
 import dev.balsa.broker.queue.leader.AcquiredRange;
 import dev.balsa.broker.queue.leader.ShareAck;
@@ -500,7 +500,7 @@ final class ShareFetch {
             }
         }
         if (lockMs == 0) {
-            lockMs = ShareOptions.get(dependencies.metadata().image(), request.group(), GroupOptions.SHARE_LOCK_MS);
+            lockMs = ShareOptions.get(dependencies.metadata().image(), request.group(), QueueKeys.LOCK_MS);
         }
         cleanUp();
         response.complete(new ShareFetchApi.Response(outcomes, lockMs));

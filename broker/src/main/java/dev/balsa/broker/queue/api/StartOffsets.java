@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.proto.v1.ResetQueueRequest;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -30,7 +31,7 @@ public record StartOffsets(
         String policy = switch (start) {
             case QUEUE_START_EARLIEST -> "earliest";
             case QUEUE_START_LATEST -> "latest";
-            default -> ShareOptions.get(image, group, GroupOptions.SHARE_AUTO_OFFSET_RESET);
+            default -> ShareOptions.get(image, group, QueueKeys.AUTO_OFFSET_RESET);
         };
         // A redrive would never see the dead letters before the start.
         boolean isRedrive =
@@ -39,7 +40,7 @@ public record StartOffsets(
         switch (isRedrive ? "earliest" : policy) {
             case "earliest" -> target.setEarliest(true);
             case "latest" -> target.setLatest(true);
-            default -> target.setDurationMs(GroupOptions.durationMs(policy));
+            default -> target.setDurationMs(QueueKeys.durationMs(policy));
         }
         return find(topic, allPartitions(topic), target.build(), timeoutNanos)
                 .thenCompose(results -> Futures.of(() -> {

@@ -33,25 +33,22 @@ public record QueueOptions(
         String group = queue.group();
         String deadLetterTopic = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         boolean readsDeadLetters = deadLetterTopic.equals(image.topicNames().get(queue.topicId()));
-        String mode = ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MODE);
-        int backoffMs = mode.equals("off") ? 0 : ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MS);
+        String mode = ShareOptions.get(image, group, QueueKeys.BACKOFF_MODE);
+        int backoffMs = mode.equals("off") ? 0 : ShareOptions.get(image, group, QueueKeys.BACKOFF_MS);
         return new QueueOptions(
-                ShareOptions.get(image, group, GroupOptions.SHARE_LOCK_MS),
-                readsDeadLetters
-                        ? Integer.MAX_VALUE
-                        : ShareOptions.get(image, group, GroupOptions.SHARE_DELIVERY_LIMIT),
-                ShareOptions.get(image, group, GroupOptions.SHARE_MAX_LOCKS),
+                ShareOptions.get(image, group, QueueKeys.LOCK_MS),
+                readsDeadLetters ? Integer.MAX_VALUE : ShareOptions.get(image, group, QueueKeys.DELIVERY_LIMIT),
+                ShareOptions.get(image, group, QueueKeys.MAX_LOCKS),
                 !readsDeadLetters
-                        && ShareOptions.get(image, group, GroupOptions.SHARE_ORDER)
-                                .equals("key"),
+                        && ShareOptions.get(image, group, QueueKeys.ORDER).equals("key"),
                 readsDeadLetters
                         || queue.isRedrive()
-                        || ShareOptions.get(image, group, GroupOptions.SHARE_ISOLATION_LEVEL)
+                        || ShareOptions.get(image, group, QueueKeys.ISOLATION_LEVEL)
                                 .equals("read_committed"),
-                ShareOptions.get(image, group, GroupOptions.SHARE_RENEW_ENABLE),
+                ShareOptions.get(image, group, QueueKeys.RENEW_ENABLE),
                 backoffMs,
                 mode.equals("exponential")
-                        ? Math.max(backoffMs, ShareOptions.get(image, group, GroupOptions.SHARE_BACKOFF_MAX_MS))
+                        ? Math.max(backoffMs, ShareOptions.get(image, group, QueueKeys.BACKOFF_MAX_MS))
                         : backoffMs,
                 readsDeadLetters ? "" : deadLetterTopic);
     }

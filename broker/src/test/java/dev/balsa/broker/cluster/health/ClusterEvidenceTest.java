@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import com.google.re2j.Pattern;
 import dev.balsa.broker.backup.BackupHealth;
+import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -188,7 +188,7 @@ class ClusterEvidenceTest {
         image.apply(MetadataRecords.backupsChanged(Copy.of(BackupState.INITIAL)
                 .with(BackupState::scheduledAtMs, 1L)
                 .build()));
-        String interval = BrokerKeys.BACKUP_INTERVAL_MS.name();
+        String interval = BackupKeys.INTERVAL_MS.name();
         report(2).storeOptions().put(interval, "1000");
         report(1).storeOptions().put(interval, "0");
         assertWarnings();

@@ -125,7 +125,8 @@ public final class Brokers implements AutoCloseable {
                         .toString());
         all.putAll(options.configs());
         all.putAll(fixed);
-        var _ = BrokerSettings.of(new ConfigReader().overrides(all).read());
+        var _ = BrokerSettings.of(
+                new ConfigReader(BrokerSettings.OPTIONS).overrides(all).read());
         Properties file = new Properties();
         file.putAll(all);
         try (Writer out = Files.newBufferedWriter(config(id))) {
@@ -225,7 +226,9 @@ public final class Brokers implements AutoCloseable {
     private BrokerRun launch(int id) {
         try {
             if (!options.hasProcesses()) {
-                BrokerConfig config = new ConfigReader().file(config(id)).read();
+                BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS)
+                        .file(config(id))
+                        .read();
                 // The evidence for the verdict takes a share too.
                 return new BrokerRun.Embedded(new EmbeddedBroker(config, interceptors.apply(id), slots.size() + 1));
             }

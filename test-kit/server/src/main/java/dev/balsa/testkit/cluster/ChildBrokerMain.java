@@ -8,6 +8,7 @@ import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.server.BrokerLogging;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.EmbeddedBroker;
 import dev.balsa.cli.ExitCode;
 import java.io.FileDescriptor;
@@ -34,7 +35,11 @@ public final class ChildBrokerMain implements RequestInterceptor {
         ChildBrokerMain child = new ChildBrokerMain();
         Thread.ofPlatform().name("balsa-pipe-reader").daemon().start(child::receiveUntilParentEnds);
         var broker = new EmbeddedBroker(
-                new ConfigReader().file(Path.of(arguments[0])).read(), child, 1);
+                new ConfigReader(BrokerSettings.OPTIONS)
+                        .file(Path.of(arguments[0]))
+                        .read(),
+                child,
+                1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(broker::stop));
         Runtime.getRuntime().halt(broker.ended().join().isEmpty() ? ExitCode.OK : ExitCode.FAILED);
     }
