@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  */
 public record RemoteSegment(
         SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs, long uploadId) {
-    private static final int FIXED_BYTES = 60;
+    public static final int ENCODED_BYTES = 76;
 
     public RemoteSegment(
             SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
@@ -24,47 +24,35 @@ public record RemoteSegment(
         return new RemoteSegment(extent, logChecksum, indexBytes, indexChecksum, maxTimestampMs, id);
     }
 
-    public static boolean isEncodedSize(int sizeBytes) {
-        return sizeBytes == FIXED_BYTES
-                || sizeBytes == FIXED_BYTES + Long.BYTES
-                || sizeBytes == FIXED_BYTES + 2 * Long.BYTES;
-    }
-
-    /**
-     * Encodes the components in their order, big-endian. The size of the SHARE entries and the upload id come last, and
-     * are omitted from the end while they are 0.
-     */
+    /** Encodes the components in their order, big-endian. */
     public byte[] encode() {
-        ByteBuffer out = ByteBuffer.allocate(
-                        FIXED_BYTES + (uploadId != 0 ? 2 : extent.shareBytes() > 0 ? 1 : 0) * Long.BYTES)
+        return ByteBuffer.allocate(ENCODED_BYTES)
                 .putLong(extent.baseOffset())
                 .putLong(extent.nextOffset())
                 .putLong(extent.sizeBytes())
                 .putLong(extent.firstAppendTimeMs())
                 .putLong(extent.lastAppendTimeMs())
+                .putLong(extent.progressBytes())
                 .putInt(logChecksum)
                 .putInt(indexBytes)
                 .putInt(indexChecksum)
-                .putLong(maxTimestampMs);
-        if (out.hasRemaining()) {
-            out.putLong(extent.shareBytes());
-        }
-        return (out.hasRemaining() ? out.putLong(uploadId) : out).array();
+                .putLong(maxTimestampMs)
+                .putLong(uploadId)
+                .array();
     }
 
     /** @throws IllegalArgumentException if the length is wrong */
     public static RemoteSegment decode(byte[] bytes) {
-        if (!isEncodedSize(bytes.length)) {
+        if (bytes.length != ENCODED_BYTES) {
             throw new IllegalArgumentException("a remote segment cannot have " + bytes.length + " bytes");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        long shareBytes = bytes.length > FIXED_BYTES ? in.getLong(FIXED_BYTES) : 0;
         return new RemoteSegment(
-                new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), shareBytes),
+                new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()),
                 in.getInt(),
                 in.getInt(),
                 in.getInt(),
                 in.getLong(),
-                bytes.length > FIXED_BYTES + Long.BYTES ? in.getLong(FIXED_BYTES + Long.BYTES) : 0);
+                in.getLong());
     }
 }

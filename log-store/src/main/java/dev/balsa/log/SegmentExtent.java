@@ -10,7 +10,7 @@ import java.util.List;
  * @param sizeBytes file size
  * @param firstAppendTimeMs append time of its first entry, 0 if it has none
  * @param lastAppendTimeMs the latest append time of its entries, 0 if it has none
- * @param shareBytes the part of the size that SHARE entries take
+ * @param progressBytes the part of the size that progress entries take
  */
 public record SegmentExtent(
         long baseOffset,
@@ -18,8 +18,8 @@ public record SegmentExtent(
         long sizeBytes,
         long firstAppendTimeMs,
         long lastAppendTimeMs,
-        long shareBytes) {
-    /** A segment without SHARE entries. */
+        long progressBytes) {
+    /** A segment without progress entries. */
     public SegmentExtent(
             long baseOffset, long nextOffset, long sizeBytes, long firstAppendTimeMs, long lastAppendTimeMs) {
         this(baseOffset, nextOffset, sizeBytes, firstAppendTimeMs, lastAppendTimeMs, 0);
@@ -27,7 +27,7 @@ public record SegmentExtent(
 
     /** The size that counts toward {@code retention.bytes}: consuming a queue must not delete its backlog. */
     public long retainedBytes() {
-        return sizeBytes - shareBytes;
+        return sizeBytes - progressBytes;
     }
 
     public boolean holdsRecord() {
@@ -56,7 +56,7 @@ public record SegmentExtent(
                                 extent.sizeBytes,
                                 Math.min(extent.firstAppendTimeMs, laterMs),
                                 laterMs,
-                                extent.shareBytes));
+                                extent.progressBytes));
             }
         }
         return corrected;

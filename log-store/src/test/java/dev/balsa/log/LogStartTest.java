@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
@@ -68,7 +69,7 @@ class LogStartTest {
 
     private void shares(int count) {
         for (int i = 0; i < count; i++) {
-            control(EntryKind.SHARE, new byte[1_000 - EntryFrame.HEADER_BYTES]);
+            control(EntryKind.progress(64), new byte[1_000 - EntryFrame.HEADER_BYTES]);
             fixture.step();
         }
         fixture.runUntilIdle();
@@ -84,7 +85,8 @@ class LogStartTest {
         List<SegmentExtent> extents = log.segmentExtents();
         extents.forEach(extent -> assertTrue(extent.sizeBytes() <= log.segmentBytes(), extent::toString));
         assertEquals(
-                300_000, extents.stream().mapToLong(SegmentExtent::shareBytes).sum());
+                300_000,
+                extents.stream().mapToLong(SegmentExtent::progressBytes).sum());
 
         for (String name : fixture.disk.list(StoreFixture.topic(1))) {
             if (name.matches(lostFiles)) {
@@ -110,7 +112,7 @@ class LogStartTest {
 
     @Test
     void aReadOfRecordsEndsInARunOfShareEntries() throws IOException {
-        control(EntryKind.ROLL, ControlPayload.roll(1 << 20));
+        control(ControlKinds.ROLL, ControlPayload.roll(1 << 20));
         records(1, 100);
         shares(200);
         records(1, 100);
@@ -124,7 +126,7 @@ class LogStartTest {
     void deletesWholeSegmentsBelowLogStart() throws IOException {
         records(30, 3_000);
         assertEquals(6, logs().size());
-        control(EntryKind.LOG_START, ControlPayload.logStart(12));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(12));
         fixture.runUntilIdle();
         assertEquals(12, log.startOffset());
         assertEquals(log.snapshotMetadata(), fixture.listener.starts.get(log));
@@ -148,7 +150,7 @@ class LogStartTest {
         fixture.runUntilIdle();
         assertEquals(12, log.startOffset(), "the log start is in the log");
         assertEquals(List.of(), fixture.store().recoveryReport().segmentCorruption());
-        control(EntryKind.LOG_START, ControlPayload.logStart(3));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(3));
         fixture.runUntilIdle();
         assertEquals(12, log.startOffset(), "the log start never decreases");
     }
@@ -172,7 +174,7 @@ class LogStartTest {
     void retainedSegmentsSurviveUntilReleased() {
         records(30, 3_000);
         log.retainFrom(8);
-        control(EntryKind.LOG_START, ControlPayload.logStart(20));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(20));
         fixture.runUntilIdle();
         assertEquals(5, log.snapshotMetadata().id().index());
         assertEquals(20, log.startOffset());
@@ -200,7 +202,7 @@ class LogStartTest {
     void deletesNothingBeforeGroupStarts() throws IOException {
         records(30, 3_000);
         log.retainFrom(8);
-        control(EntryKind.LOG_START, ControlPayload.logStart(20));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(20));
         fixture.runUntilIdle();
         fixture.store().close();
         fixture.open();
@@ -226,10 +228,10 @@ class LogStartTest {
                 .with(LogStoreSettings::reserveBytes, 0)
                 .build());
         PartitionLog copy = other.create(1);
-        control(EntryKind.ROLL, ControlPayload.roll(9_000));
+        control(ControlKinds.ROLL, ControlPayload.roll(9_000));
         records(10, 3_000);
-        control(EntryKind.ROLL, ControlPayload.roll());
-        control(EntryKind.ROLL, ControlPayload.roll(20_000));
+        control(ControlKinds.ROLL, ControlPayload.roll());
+        control(ControlKinds.ROLL, ControlPayload.roll(20_000));
         records(10, 3_000);
         for (long index = 1; index <= lastIndex; index++) {
             other.writer().append(copy, other.write(log.read(index, 1).getFirst()));
@@ -249,7 +251,7 @@ class LogStartTest {
     @Test
     void interruptedDeletionIsNotCorruption() throws IOException {
         records(30, 3_000);
-        control(EntryKind.LOG_START, ControlPayload.logStart(20));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(20));
         var before = fixture.disk.contents();
         fixture.runUntilIdle();
         // As after a crash that brought some files back, and then lost the manifest.
@@ -283,7 +285,7 @@ class LogStartTest {
     @Test
     void syncsManifestBeforeDeletingSegments() throws IOException {
         records(30, 3_000);
-        control(EntryKind.LOG_START, ControlPayload.logStart(20));
+        control(ControlKinds.LOG_START, ControlPayload.logStart(20));
         List<CrashFs> killed = new ArrayList<>();
         AtomicBoolean deletes = new AtomicBoolean();
         fixture.disk.fail("never", 1, attempt -> {
@@ -310,7 +312,7 @@ class LogStartTest {
     /** Rolls a thousand segments and keeps ten. */
     @Test
     void rollsLeakNoDescriptorsOrNativeMemory() throws IOException {
-        control(EntryKind.ROLL, ControlPayload.roll(1 << 20));
+        control(ControlKinds.ROLL, ControlPayload.roll(1 << 20));
         long nativeBytes = 0;
         long handles = 0;
         int rolls = 0;
@@ -318,13 +320,13 @@ class LogStartTest {
             append(TestEntries.data(lastIndex + 1, 1, nextOffset, 1, now, 40, fixture.random));
             if (now % 1_000 == 0) {
                 rolls++;
-                append(EntryFrame.control(EntryKind.ROLL, lastIndex + 1, 1, nextOffset, now, ControlPayload.roll()));
+                append(EntryFrame.control(ControlKinds.ROLL, lastIndex + 1, 1, nextOffset, now, ControlPayload.roll()));
             }
             List<SegmentExtent> extents = log.retentionExtents();
             if (extents.size() > 10) {
                 byte[] start =
                         ControlPayload.logStart(extents.get(extents.size() - 10).baseOffset());
-                append(EntryFrame.control(EntryKind.LOG_START, lastIndex + 1, 1, nextOffset, now, start));
+                append(EntryFrame.control(ControlKinds.LOG_START, lastIndex + 1, 1, nextOffset, now, start));
             }
             fixture.step();
             fixture.step();

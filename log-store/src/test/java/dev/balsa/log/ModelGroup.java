@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
@@ -253,13 +254,14 @@ final class ModelGroup {
     private Entry randomEntry(long index, int term, long nextOffset) {
         if (index % 40 >= 30) {
             // A drained queue, which fills segments without records.
-            return EntryFrame.control(EntryKind.SHARE, index, term, nextOffset, 1000, new byte[random.nextInt(8_000)]);
+            return EntryFrame.control(
+                    EntryKind.progress(64), index, term, nextOffset, 1000, new byte[random.nextInt(8_000)]);
         }
         return switch (random.nextInt(16)) {
             case 0, 1 -> TestEntries.configuration(index, term, nextOffset, TestEntries.randomConfiguration(random));
             case 2 ->
                 EntryFrame.control(
-                        EntryKind.LOG_START,
+                        ControlKinds.LOG_START,
                         index,
                         term,
                         nextOffset,
@@ -267,7 +269,7 @@ final class ModelGroup {
                         ControlPayload.logStart(1 + random.nextLong(nextOffset + 1)));
             case 3 ->
                 EntryFrame.control(
-                        EntryKind.ROLL,
+                        ControlKinds.ROLL,
                         index,
                         term,
                         nextOffset,

@@ -12,11 +12,11 @@ import dev.balsa.broker.tiering.TieringPlan.Step;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -264,7 +264,7 @@ final class TieringLeader {
             case Step.Delete(long offset) ->
                 CompletableFuture.completedFuture(() -> {
                     LOG.info("{}: tiering is disabled; deleting records before offset {}", replica.log(), offset);
-                    replica.control().append(EntryKind.LOG_START, ControlPayload.logStart(offset));
+                    replica.control().append(ControlKinds.LOG_START, ControlPayload.logStart(offset));
                 });
             case Step.Disable() -> CompletableFuture.completedFuture(() -> append(new TieredPayload.Disabled()));
         };
@@ -289,7 +289,7 @@ final class TieringLeader {
     }
 
     private void append(TieredPayload payload) {
-        replica.control().append(EntryKind.TIERED, payload.encode());
+        replica.control().append(TieredPayload.KIND, payload.encode());
     }
 
     /** All steps but an upload give up a copy, so they must not rest on outdated options or on one node's store. */

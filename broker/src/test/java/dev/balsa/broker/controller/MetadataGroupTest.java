@@ -26,6 +26,7 @@ import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.RejectReason;
@@ -303,7 +304,7 @@ class MetadataGroupTest {
         group.run();
         List<Entry> appended = group.log.subList((int) group.committed, group.log.size());
         assertEquals(
-                List.of(EntryKind.ROLL, EntryKind.LOG_START),
+                List.of(ControlKinds.ROLL, ControlKinds.LOG_START),
                 appended.stream().map(Entry::kind).toList());
         assertEquals(7, ControlPayload.logStart(appended.getLast()));
         group.segments.closedSegment(9, 1);

@@ -22,6 +22,7 @@ import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
@@ -48,7 +49,6 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import io.grpc.Channel;
 import io.grpc.Status;
 import java.io.IOException;
@@ -295,7 +295,7 @@ class TransactionalRecordsTest {
             FakeGroup group = startLeader(new RaftGroupId(1 + partition), partition);
             var abort = new TransactionMarker(PRODUCER, (short) 0, 1, false, true);
             for (Proposal proposal : List.of(
-                    new BatchProposal(batch), new ControlProposal(EntryKind.MARKER, MarkerPayload.encode(abort)))) {
+                    new BatchProposal(batch), new ControlProposal(ControlKinds.MARKER, MarkerPayload.encode(abort)))) {
                 Entry last = group.entries().getLast();
                 group.receive(List.of(group.factory().create(last, last.index() + 1, 1, proposal)));
             }

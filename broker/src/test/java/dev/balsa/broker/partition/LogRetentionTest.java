@@ -19,6 +19,7 @@ import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
@@ -55,7 +56,7 @@ class LogRetentionTest {
 
     private List<Entry> controls() {
         return fixture.group.entries().stream()
-                .filter(entry -> entry.kind() == EntryKind.ROLL || entry.kind() == EntryKind.LOG_START)
+                .filter(entry -> entry.kind() == ControlKinds.ROLL || entry.kind() == ControlKinds.LOG_START)
                 .toList();
     }
 
@@ -120,7 +121,7 @@ class LogRetentionTest {
         maintenance.closedSegment(3, expiredMs());
         tickAfterMs(1_000);
         assertEquals(
-                List.of(EntryKind.ROLL, EntryKind.LOG_START),
+                List.of(ControlKinds.ROLL, ControlKinds.LOG_START),
                 controls().stream().map(Entry::kind).toList());
         assertEquals(4 << 20, ControlPayload.segmentBytes(controls().get(0)));
         assertEquals(3, ControlPayload.logStart(controls().get(1)));
@@ -151,7 +152,7 @@ class LogRetentionTest {
         fixture.produce(Batches.plain("first"), Acks.NONE);
 
         assertEquals(
-                List.of(EntryKind.NOOP, EntryKind.ROLL, EntryKind.DATA),
+                List.of(EntryKind.NOOP, ControlKinds.ROLL, EntryKind.DATA),
                 fixture.group.entries().stream().map(Entry::kind).toList());
         assertEquals(1 << 20, ControlPayload.segmentBytes(controls().getFirst()));
 

@@ -12,6 +12,7 @@ import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.io.ReadOnlyFileIo;
@@ -20,7 +21,6 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -118,9 +118,9 @@ class LogCommandTest {
     private static Entry entry(long index) {
         if (index == 2) {
             byte[] marker = MarkerPayload.encode(new TransactionMarker(7, (short) 3, 9, false, true));
-            return EntryFrame.control(EntryKind.MARKER, index, 1, 0, 1_000 + index, marker);
+            return EntryFrame.control(ControlKinds.MARKER, index, 1, 0, 1_000 + index, marker);
         }
-        return EntryFrame.control(EntryKind.MARKER, index, 1, 0, 1_000 + index, new byte[ENTRY_BYTES - 64]);
+        return EntryFrame.control(ControlKinds.MARKER, index, 1, 0, 1_000 + index, new byte[ENTRY_BYTES - 64]);
     }
 
     private Run run(String... arguments) {

@@ -106,8 +106,11 @@ public final class SpaceReserve {
                 >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
     }
 
-    /** Whether queues may drain. They stop well before priority writes do, and never release the file. Thread-safe. */
-    public boolean hasSpaceForShareEntries(long queuedBytes) {
+    /**
+     * Whether progress entries may be written. They stop well before priority writes do, and never release the file.
+     * Thread-safe.
+     */
+    public boolean hasSpaceForProgressEntries(long queuedBytes) {
         return isAllocated && usableBytes - queuedBytes - pendingBytes.getAsLong() >= reserveBytes * 3 / 4;
     }
 

@@ -1,7 +1,6 @@
 package dev.balsa.log.entry;
 
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;
 
 /**
@@ -32,12 +31,12 @@ public final class ControlPayload {
 
     /** The log start offset that the entry sets, or -1. */
     public static long logStart(Entry entry) {
-        return entry.kind() == EntryKind.LOG_START ? positive(entry) : -1;
+        return entry.kind() == ControlKinds.LOG_START ? positive(entry) : -1;
     }
 
     /** The segment size that the entry sets, or -1. */
     public static long segmentBytes(Entry entry) {
-        return entry.kind() == EntryKind.ROLL ? positive(entry) : -1;
+        return entry.kind() == ControlKinds.ROLL ? positive(entry) : -1;
     }
 
     private static byte[] number(long value) {

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The payload of a TIERED entry: a type byte and the components, big-endian. */
 public sealed interface TieredPayload {
+    EntryKind KIND = EntryKind.control(8);
+
     byte[] encode();
 
     /**
@@ -65,8 +67,8 @@ public sealed interface TieredPayload {
     /** Returns null for another kind of entry, and for a malformed payload, which every replica ignores alike. */
     static @Nullable TieredPayload decode(Entry entry) {
         ByteBuffer in = EntryFrame.payload(entry);
-        byte type = entry.kind() == EntryKind.TIERED && in.hasRemaining() ? in.get() : 0;
-        if (type == Uploaded.TYPE && RemoteSegment.isEncodedSize(in.remaining() - Long.BYTES)) {
+        byte type = entry.kind() == KIND && in.hasRemaining() ? in.get() : 0;
+        if (type == Uploaded.TYPE && in.remaining() == Long.BYTES + RemoteSegment.ENCODED_BYTES) {
             long logStartOffset = in.getLong();
             byte[] segment = new byte[in.remaining()];
             in.get(segment);

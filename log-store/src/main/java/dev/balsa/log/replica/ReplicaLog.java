@@ -316,7 +316,7 @@ public final class ReplicaLog implements PartitionLog {
     public DiskState diskState() {
         DiskState shared = host.disk(spacePriority);
         DiskState disk = yieldsLeadership
-                ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true, shared.hasShareReserve())
+                ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true, shared.hasProgressReserve())
                 : shared;
         // The suspicion is read first, since the scrubber ends it only after it has published its findings.
         return !corruptionSuspected
@@ -324,7 +324,7 @@ public final class ReplicaLog implements PartitionLog {
                         && !compacted.isCorrupt()
                         && missingCompactedOffset() == 0
                 ? disk
-                : new DiskState(disk.capacity(), true, disk.isSlow(), disk.hasShareReserve());
+                : new DiskState(disk.capacity(), true, disk.isSlow(), disk.hasProgressReserve());
     }
 
     @Override

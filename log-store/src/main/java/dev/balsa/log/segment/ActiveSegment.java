@@ -227,7 +227,7 @@ final class ActiveSegment {
                 stats.lastIndex(),
                 stats.nextOffset(),
                 stats.position(),
-                stats.shareBytes(),
+                stats.progressBytes(),
                 stats.maxTimestampMs(),
                 stats.index(),
                 stats.index().count(),

@@ -15,7 +15,7 @@ record ActiveView(
         long lastIndex,
         long nextOffset,
         long endPosition,
-        long shareBytes,
+        long progressBytes,
         long maxTimestampMs,
         SparseIndex index,
         int rowCount,

@@ -26,8 +26,8 @@ record ClosedSegment(
     }
 
     @Override
-    public long shareBytes() {
-        return summary.shareBytes();
+    public long progressBytes() {
+        return summary.progressBytes();
     }
 
     @Override

@@ -78,7 +78,7 @@ public final class DetachedSegment {
                 sizeBytes,
                 summary.firstAppendTimeMs(),
                 summary.lastAppendTimeMs(),
-                summary.shareBytes());
+                summary.progressBytes());
         return new ScannedSegment(
                 new RemoteSegment(
                         extent, checksum, index.remaining(), (int) indexChecksum.getValue(), summary.maxTimestampMs()),

@@ -175,7 +175,7 @@ record LogView(
                     segment.endPosition(),
                     segment.firstAppendTimeMs(),
                     segment.lastAppendTimeMs(),
-                    segment.shareBytes()));
+                    segment.progressBytes()));
         }
         return extents;
     }

@@ -10,8 +10,8 @@ sealed interface ReadableSegment permits ClosedSegment, ActiveView {
         return SegmentNames.number(path());
     }
 
-    /** The size of its SHARE entries. */
-    long shareBytes();
+    /** The size of its progress entries. */
+    long progressBytes();
 
     SegmentHeader header();
 

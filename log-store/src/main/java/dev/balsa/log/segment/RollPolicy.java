@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -9,11 +10,11 @@ import dev.balsa.raft.log.EntryKind;
  * Decides when a segment rolls. Depends only on the entries, so that replicas agree without coordination.
  *
  * @param lastKind kind code of the last entry, 0 if unknown or none
- * @param holdsRecord a segment without records rolls only when SHARE entries fill it
+ * @param holdsRecord a segment without records rolls only when progress entries fill it
  * @param segmentBytes the roll size set in the log, 0 if unset
  */
 record RollPolicy(long position, int lastKind, boolean holdsRecord, long segmentBytes) {
-    /** A segment that SHARE entries alone have filled can be deleted once it is closed. */
+    /** A segment that progress entries alone have filled can be deleted once it is closed. */
     private static final long MAX_BYTES_WITHOUT_RECORDS = 2 << 20;
 
     /** Whether this entry begins the next segment. */
@@ -21,9 +22,11 @@ record RollPolicy(long position, int lastKind, boolean holdsRecord, long segment
         long maxBytes = segmentBytes > 0 ? segmentBytes : defaultBytes;
         long end = position + entry.sizeBytes();
         if (holdsRecord) {
-            return end > maxBytes || lastKind == EntryKind.ROLL.code();
+            return end > maxBytes || lastKind == ControlKinds.ROLL.code();
         }
-        return lastKind == EntryKind.SHARE.code() && (end > maxBytes || position > MAX_BYTES_WITHOUT_RECORDS);
+        return lastKind != 0
+                && EntryKind.ofCode(lastKind).isProgress()
+                && (end > maxBytes || position > MAX_BYTES_WITHOUT_RECORDS);
     }
 
     RollPolicy with(Entry entry) {

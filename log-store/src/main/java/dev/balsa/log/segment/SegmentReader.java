@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 final class SegmentReader {
     private static final long NO_OFFSET = -1;
 
-    /** A read of records ends in a run of SHARE entries of this size. The next one skips the rest through the index. */
-    private static final int MAX_SHARE_RUN_BYTES = 16 << 10;
+    /** A read of records ends in a run of progress entries of this size. The next one skips the rest through the index. */
+    private static final int MAX_PROGRESS_RUN_BYTES = 16 << 10;
 
     private final SegmentDirectory directory;
     private final Supplier<List<CorruptRange>> corruption;
@@ -90,7 +90,7 @@ final class SegmentReader {
             ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers);
             long limitPosition = cursor.position() + maxBytes;
             return new StoredEntries(
-                    read(cursor, maxBytes, MAX_SHARE_RUN_BYTES, () -> cursor.entry(memory, limitPosition)),
+                    read(cursor, maxBytes, MAX_PROGRESS_RUN_BYTES, () -> cursor.entry(memory, limitPosition)),
                     memory::release);
         }
     }
@@ -168,13 +168,13 @@ final class SegmentReader {
             throws IOException {
         List<T> entries = new ArrayList<>();
         long bytes = 0;
-        long shareRunBytes = 0;
+        long progressRunBytes = 0;
         while (!cursor.atEnd()) {
             try {
                 EntryHeader header = cursor.header();
                 bytes += header.lengthBytes();
-                shareRunBytes = header.kind() == EntryKind.SHARE ? shareRunBytes + header.lengthBytes() : 0;
-                if ((bytes > maxBytes || shareRunBytes > maxShareRunBytes) && !entries.isEmpty()) {
+                progressRunBytes = header.kind().isProgress() ? progressRunBytes + header.lengthBytes() : 0;
+                if ((bytes > maxBytes || progressRunBytes > maxShareRunBytes) && !entries.isEmpty()) {
                     break;
                 }
                 entries.add(next.read());

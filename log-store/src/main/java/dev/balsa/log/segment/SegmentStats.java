@@ -4,7 +4,6 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -20,7 +19,7 @@ final class SegmentStats {
     private final SparseIndex index;
 
     private long position;
-    private long shareBytes;
+    private long progressBytes;
     private long lastRowPosition;
     private long lastIndex;
     private int lastTerm;
@@ -52,7 +51,7 @@ final class SegmentStats {
         this.indexIntervalBytes = indexIntervalBytes;
         this.index = index;
         this.position = summary.logBytes();
-        this.shareBytes = summary.shareBytes();
+        this.progressBytes = summary.progressBytes();
         this.lastRowPosition = index.count() == 0 ? 0 : index.position(index.count() - 1);
         this.lastIndex = summary.lastIndex();
         this.lastTerm = summary.lastTerm();
@@ -86,7 +85,7 @@ final class SegmentStats {
             firstAppendTimeMs = entry.appendTimeMs();
         }
         position += entry.lengthBytes();
-        shareBytes += entry.kind() == EntryKind.SHARE ? entry.lengthBytes() : 0;
+        progressBytes += entry.kind().isProgress() ? entry.lengthBytes() : 0;
         lastIndex = entry.index();
         lastTerm = entry.term();
         lastKind = entry.kind().code();
@@ -189,8 +188,8 @@ final class SegmentStats {
         return lastAppendTimeMs;
     }
 
-    long shareBytes() {
-        return shareBytes;
+    long progressBytes() {
+        return progressBytes;
     }
 
     long position() {
@@ -236,7 +235,7 @@ final class SegmentStats {
                 control,
                 terms,
                 configurations,
-                shareBytes);
+                progressBytes);
     }
 
     private static <T> List<T> with(List<T> list, T added) {

@@ -1,11 +1,9 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import dev.balsa.raft.membership.Configuration;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -20,7 +18,7 @@ import java.util.List;
  *    logStartOffset u64 | segmentBytes u64
  *    per term: index u64 | offset u64 | term u32
  *    configurationCount u32, per configuration: index u64 | length u32 | {@link Configuration#encode}
- *    shareBytes u64
+ *    progressBytes u64
  * </pre>
  *
  * @param lastKind code of the last entry's kind, 0 if there is no entry
@@ -30,7 +28,7 @@ import java.util.List;
  * @param firstAppendTimeMs of the first entry, 0 if there is none
  * @param control the control state at its end
  * @param terms begins with the term of the first entry, whether the term began with it or before
- * @param shareBytes the size of its SHARE entries
+ * @param progressBytes the size of its progress entries
  */
 record SegmentSummary(
         SegmentHeader header,
@@ -46,7 +44,7 @@ record SegmentSummary(
         ControlState control,
         List<TermStart> terms,
         List<ConfigurationAt> configurations,
-        long shareBytes) {
+        long progressBytes) {
     private static final int FIXED_BYTES = 80;
     private static final int TERM_BYTES = 20;
 
@@ -71,7 +69,7 @@ record SegmentSummary(
                 control,
                 terms,
                 configurations,
-                shareBytes);
+                progressBytes);
     }
 
     /** Whether a segment that begins with {@code next} can be the one after this. */
@@ -111,8 +109,7 @@ record SegmentSummary(
                     .putInt(configuration.length)
                     .put(configuration);
         }
-        out.putLong(shareBytes);
-        return out.array();
+        return out.putLong(progressBytes).array();
     }
 
     /** Reads the next summary. The checksum is already verified, so only the structure is checked. */
@@ -136,7 +133,7 @@ record SegmentSummary(
                 || nextOffset < header.baseOffset()
                 || logStartOffset < 0
                 || segmentBytes < 0
-                || !isKindOrNone(lastKind)) {
+                || lastKind < 0) {
             throw new CorruptMetadataException("summary field out of range");
         }
         return new SegmentSummary(
@@ -159,10 +156,6 @@ record SegmentSummary(
     static long readLong(ByteBuffer in) throws CorruptMetadataException {
         require(in, Long.BYTES);
         return in.getLong();
-    }
-
-    private static boolean isKindOrNone(int code) {
-        return code == 0 || Arrays.stream(EntryKind.values()).anyMatch(kind -> kind.code() == code);
     }
 
     private static List<TermStart> terms(ByteBuffer in, int count) throws CorruptMetadataException {

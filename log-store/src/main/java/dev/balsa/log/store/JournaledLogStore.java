@@ -438,11 +438,11 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             return capacity == DiskState.Capacity.AVAILABLE && !isSlow
                     ? DiskState.HEALTHY
                     : new DiskState(
-                            capacity, false, isSlow, capacity == DiskState.Capacity.RESERVE && hasShareReserve());
+                            capacity, false, isSlow, capacity == DiskState.Capacity.RESERVE && hasProgressReserve());
         }
 
-        private boolean hasShareReserve() {
-            return !journal.lacksSpare() && reserve.hasSpaceForShareEntries(commit.queuedBytes());
+        private boolean hasProgressReserve() {
+            return !journal.lacksSpare() && reserve.hasSpaceForProgressEntries(commit.queuedBytes());
         }
 
         private DiskState.Capacity capacityWhenFull(SpacePriority priority) {

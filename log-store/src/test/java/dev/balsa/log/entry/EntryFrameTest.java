@@ -152,7 +152,7 @@ class EntryFrameTest {
                 new Forgery(noop, EntryFrame.TERM_AT, 0, 4),
                 new Forgery(noop, EntryFrame.TERM_AT, -1, 4),
                 new Forgery(noop, EntryFrame.KIND_AT, 0, 1),
-                new Forgery(noop, EntryFrame.KIND_AT, EntryKind.values().length + 1, 1),
+                new Forgery(noop, EntryFrame.KIND_AT, 128, 1),
                 new Forgery(noop, EntryFrame.KIND_AT, EntryKind.DATA.code(), 1),
                 new Forgery(data, EntryFrame.KIND_AT, EntryKind.NOOP.code(), 1),
                 new Forgery(noop, EntryFrame.KIND_AT, EntryKind.CONFIGURATION.code(), 1),

@@ -80,7 +80,7 @@ public final class TestEntries {
     }
 
     public static Entry roll(long index, int term, long nextOffset) {
-        return EntryFrame.control(EntryKind.ROLL, index, term, nextOffset, 1_000 + index, new byte[0]);
+        return EntryFrame.control(ControlKinds.ROLL, index, term, nextOffset, 1_000 + index, new byte[0]);
     }
 
     public static Entry configuration(long index, int term, long nextOffset, Configuration configuration) {
@@ -106,7 +106,7 @@ public final class TestEntries {
             case 2 -> configuration(index, term, nextOffset, randomConfiguration(random));
             case 3 ->
                 EntryFrame.control(
-                        EntryKind.MARKER, index, term, nextOffset, timestampMs, new byte[1 + random.nextInt(40)]);
+                        ControlKinds.MARKER, index, term, nextOffset, timestampMs, new byte[1 + random.nextInt(40)]);
             default ->
                 data(
                         index,

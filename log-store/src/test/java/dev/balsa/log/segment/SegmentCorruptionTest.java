@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
@@ -100,7 +101,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
     /** Deletes the first segment, and corrupts everything that describes the second one, which it returns. */
     private Path loseOldestSegment(Path logStart) throws IOException {
         Path oldest = closedFile(1);
-        appendControl(EntryKind.LOG_START, ControlPayload.logStart(SegmentNames.number(logStart)));
+        appendControl(ControlKinds.LOG_START, ControlPayload.logStart(SegmentNames.number(logStart)));
         assertTrue(log.retire(SegmentNames.number(oldest), Long.MAX_VALUE, checkpoint.segmentNumber()));
         log.force();
         disk.flipBit(oldest, 30, 1);

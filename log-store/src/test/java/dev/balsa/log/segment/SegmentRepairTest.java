@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.crash.DiskOperation;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.io.FileHandle;
@@ -29,7 +30,6 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a peer's entries restore a corrupt log byte for byte. */
@@ -76,11 +76,10 @@ class SegmentRepairTest extends CorruptibleLogFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(
-            value = EntryKind.class,
-            names = {"LOG_START", "ROLL"})
-    void appends_after_corruption_match_other_replicas(EntryKind last) throws IOException {
-        appendControl(last, last == EntryKind.ROLL ? ControlPayload.roll(2_000) : ControlPayload.logStart(2));
+    @ValueSource(booleans = {false, true})
+    void appends_after_corruption_match_other_replicas(boolean isRoll) throws IOException {
+        EntryKind last = isRoll ? ControlKinds.ROLL : ControlKinds.LOG_START;
+        appendControl(last, last == ControlKinds.ROLL ? ControlPayload.roll(2_000) : ControlPayload.logStart(2));
         var intact = disk.afterKill();
         SegmentPosition end = checkpoint;
         append(60);

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,15 +11,15 @@ import org.junit.jupiter.api.Test;
 class SegmentSummaryTest {
     @Test
     void a_segment_may_end_with_any_kind_of_entry() throws CorruptMetadataException {
-        for (EntryKind kind : EntryKind.values()) {
-            SegmentSummary summary = endingWith(kind.code());
-            assertEquals(summary, SegmentSummary.decode(ByteBuffer.wrap(summary.encode())), kind.name());
+        for (int code = 1; code <= Byte.MAX_VALUE; code++) {
+            SegmentSummary summary = endingWith(code);
+            assertEquals(summary, SegmentSummary.decode(ByteBuffer.wrap(summary.encode())), "kind " + code);
         }
     }
 
     @Test
     void an_unknown_kind_is_corrupt() {
-        ByteBuffer encoded = ByteBuffer.wrap(endingWith(Byte.MAX_VALUE).encode());
+        ByteBuffer encoded = ByteBuffer.wrap(endingWith(128).encode());
         assertThrows(CorruptMetadataException.class, () -> SegmentSummary.decode(encoded));
     }
 
@@ -40,6 +39,6 @@ class SegmentSummaryTest {
                 new ControlState(0, 0),
                 List.of(),
                 List.of(),
-                /* shareBytes= */ kind);
+                /* progressBytes= */ kind);
     }
 }

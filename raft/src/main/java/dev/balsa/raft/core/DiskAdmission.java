@@ -2,7 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.log.EntryKind.Priority;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * Admission control for data entries on full or congested disks. Dropping an entry is safe because it is equivalent to
  * message loss. Control entries are always admitted, since elections and log start changes are needed to free disk
  * space. A control entry cannot commit before the data entries that precede it, so a full disk stores those on its
- * reserve. SHARE entries count as data, except on a disk that {@linkplain DiskState#hasShareReserve has space for
- * them}.
+ * reserve. Progress entries count as data, except on a disk that {@linkplain DiskState#hasProgressReserve has space
+ * for them}.
  */
 final class DiskAdmission {
     private DiskAdmission() {}
@@ -43,7 +43,7 @@ final class DiskAdmission {
 
     private static List<Entry> withoutTrailingData(DiskState disk, List<Entry> entries, int from) {
         int end = entries.size();
-        while (end > from && !disk.accepts(entries.get(end - 1).kind())) {
+        while (end > from && !disk.accepts(entries.get(end - 1).kind().priority())) {
             end--;
         }
         return entries.subList(0, end);
@@ -52,7 +52,7 @@ final class DiskAdmission {
     /** Returns the prefix that ends before the first data entry at or after position {@code from}. */
     private static List<Entry> withoutData(DiskState disk, List<Entry> entries, int from, Effects out) {
         for (int i = from; i < entries.size(); i++) {
-            if (!disk.accepts(entries.get(i).kind())) {
+            if (!disk.accepts(entries.get(i).kind().priority())) {
                 out.mark("data-entries-dropped");
                 return entries.subList(0, i);
             }
@@ -65,11 +65,11 @@ final class DiskAdmission {
      * commit.
      */
     static @Nullable RejectReason rejectReason(GroupState state, PeerSet peers, List<? extends Proposal> proposals) {
-        if (canCommit(EntryKind.DATA, state, peers)) {
+        if (canCommit(Priority.DATA, state, peers)) {
             return null;
         }
         for (Proposal proposal : proposals) {
-            if (proposal.isData() || (proposal.isShare() && !canCommit(EntryKind.SHARE, state, peers))) {
+            if (!canCommit(proposal.priority(), state, peers)) {
                 return state.disk().capacity() == DiskState.Capacity.CONGESTED
                         ? RejectReason.OVERLOADED
                         : RejectReason.DISK_FULL;
@@ -78,17 +78,17 @@ final class DiskAdmission {
         return null;
     }
 
-    private static boolean canCommit(EntryKind kind, GroupState state, PeerSet peers) {
-        return state.disk().accepts(kind) && !isMajorityFull(kind, state, peers);
+    private static boolean canCommit(Priority priority, GroupState state, PeerSet peers) {
+        return state.disk().accepts(priority) && !isMajorityFull(priority, state, peers);
     }
 
-    private static boolean isMajorityFull(EntryKind kind, GroupState state, PeerSet peers) {
+    private static boolean isMajorityFull(Priority priority, GroupState state, PeerSet peers) {
         Configuration configuration = state.configuration();
         int full = 0;
         for (int i = 0; i < configuration.voters().size(); i++) {
             PeerProgress peer = peers.find(configuration.voters().get(i));
             DiskState disk = peer == null ? state.disk() : peer.disk();
-            full += disk.isFull() && !disk.accepts(kind) ? 1 : 0;
+            full += disk.isFull() && !disk.accepts(priority) ? 1 : 0;
         }
         return 2 * full >= configuration.voters().size() && full > 0;
     }

@@ -2,6 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ final class LeaderLog {
         boolean hasData = false;
         for (Proposal proposal : proposals) {
             bytes += proposal.sizeBytes();
-            hasData |= proposal.isData() || proposal.isShare();
+            hasData |= proposal.priority() != EntryKind.Priority.CONTROL;
         }
         return uncommittedBytes == 0
                 || uncommittedBytes + bytes <= state.settings.maxUncommittedBytes()

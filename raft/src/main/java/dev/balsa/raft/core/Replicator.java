@@ -80,7 +80,7 @@ final class Replicator {
      */
     void onDiskState(PeerProgress peer, DiskState disk, Effects out) {
         boolean hasChanged = disk.acceptsData() != peer.disk().acceptsData()
-                || disk.hasShareReserve() != peer.disk().hasShareReserve();
+                || disk.hasProgressReserve() != peer.disk().hasProgressReserve();
         peer.setDisk(disk);
         if (hasChanged && peer.state() != PeerProgress.State.SNAPSHOT) {
             out.mark(disk.acceptsData() ? "peer-accepts-data" : "peer-rejects-data");

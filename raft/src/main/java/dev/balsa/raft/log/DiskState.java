@@ -7,10 +7,10 @@ package dev.balsa.raft.log;
  * @param capacity whether data entries are accepted
  * @param isCorrupt a committed entry is unreadable and not yet repaired
  * @param isSlow writes are so slow that this replica would delay the group as leader
- * @param hasShareReserve the disk is full, but has space for SHARE entries, so that queues can drain
+ * @param hasProgressReserve the disk is full, but has space for entries of {@link EntryKind.Priority#PROGRESS}
  */
-public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, boolean hasShareReserve) {
-    /** Capacity for data entries. Hard state and control entries other than SHARE are always accepted. */
+public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, boolean hasProgressReserve) {
+    /** Capacity for data entries. Hard state and control entries are always accepted. */
     public enum Capacity {
         AVAILABLE,
         /** Transient backpressure: too many writes are in flight. */
@@ -26,15 +26,19 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, bo
     private static final int CAPACITY_BITS = 3;
     private static final int CORRUPT_BIT = 4;
     private static final int SLOW_BIT = 8;
-    private static final int SHARE_RESERVE_BIT = 16;
+    private static final int PROGRESS_RESERVE_BIT = 16;
 
     public DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
-        this(capacity, isCorrupt, isSlow, /* hasShareReserve= */ false);
+        this(capacity, isCorrupt, isSlow, /* hasProgressReserve= */ false);
     }
 
-    /** Whether an entry of this kind is accepted on its own. */
-    public boolean accepts(EntryKind kind) {
-        return acceptsData() || (kind == EntryKind.SHARE ? hasShareReserve : kind != EntryKind.DATA);
+    /** Whether an entry of this priority is accepted on its own. */
+    public boolean accepts(EntryKind.Priority priority) {
+        return switch (priority) {
+            case DATA -> acceptsData();
+            case PROGRESS -> acceptsData() || hasProgressReserve;
+            case CONTROL -> true;
+        };
     }
 
     public boolean acceptsData() {
@@ -65,7 +69,7 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, bo
         return bits
                 | (isCorrupt ? CORRUPT_BIT : 0)
                 | (isSlow ? SLOW_BIT : 0)
-                | (hasShareReserve ? SHARE_RESERVE_BIT : 0);
+                | (hasProgressReserve ? PROGRESS_RESERVE_BIT : 0);
     }
 
     /** Decodes {@link #code}. */
@@ -80,6 +84,6 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, bo
             default -> Capacity.FULL;
         };
         return new DiskState(
-                capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0, (code & SHARE_RESERVE_BIT) != 0);
+                capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0, (code & PROGRESS_RESERVE_BIT) != 0);
     }
 }

@@ -62,16 +62,16 @@ class DiskStateTest {
                 broker -> setDiskState(broker, new DiskState(DiskState.Capacity.RESERVE, false, false, true)));
         setDiskState(follower(0), RESERVE);
         cluster.run(500);
-        commit(1, TestEntries.SHARE + 1);
+        commit(1, TestEntries.PROGRESS + 1);
         cluster.run(500);
-        assertFalse(follower(0).listener(GROUP).texts().contains(TestEntries.SHARE + 1));
+        assertFalse(follower(0).listener(GROUP).texts().contains(TestEntries.PROGRESS + 1));
 
         setDiskState(follower(1), RESERVE);
         cluster.run(500);
-        cluster.propose(leader, GROUP, 2, TestEntries.SHARE + 2);
+        cluster.propose(leader, GROUP, 2, TestEntries.PROGRESS + 2);
         cluster.propose(leader, GROUP, 3, TestEntries.ROLL);
         cluster.run(500);
-        assertFalse(leader.listener(GROUP).texts().contains(TestEntries.SHARE + 2));
+        assertFalse(leader.listener(GROUP).texts().contains(TestEntries.PROGRESS + 2));
     }
 
     /** The replica may then become leader and replicate the repaired entries. */

@@ -14,17 +14,18 @@ final class TestEntries implements EntryFactory {
     /** The text that proposes a control entry. */
     static final String ROLL = "(roll)";
 
-    static final String SHARE = "(share)";
+    static final String PROGRESS = "(progress)";
 
     record Text(String text) implements Proposal {
-        @Override
-        public boolean isData() {
-            return !text.equals(ROLL) && !isShare();
+        EntryKind kind() {
+            return text.equals(ROLL)
+                    ? EntryKind.control(4)
+                    : text.startsWith(PROGRESS) ? EntryKind.progress(64) : EntryKind.DATA;
         }
 
         @Override
-        public boolean isShare() {
-            return text.startsWith(SHARE);
+        public EntryKind.Priority priority() {
+            return kind().priority();
         }
 
         @Override
@@ -43,12 +44,7 @@ final class TestEntries implements EntryFactory {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("an empty text cannot be an entry");
         }
-        return new Entry(
-                index,
-                term,
-                proposal.isData() ? EntryKind.DATA : proposal.isShare() ? EntryKind.SHARE : EntryKind.ROLL,
-                text.getBytes(StandardCharsets.UTF_8),
-                null);
+        return new Entry(index, term, ((Text) proposal).kind(), text.getBytes(StandardCharsets.UTF_8), null);
     }
 
     @Override

@@ -1,9 +1,11 @@
 package dev.balsa.broker.backup.partition;
 
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -51,10 +53,10 @@ record RestoredLog(PartitionBackup backup, Configuration voters) {
             in.put(in.position(), withIndex(header, index).encode());
             Entry entry = EntryFrame.decode(in);
             boolean namesOriginal = entry.kind() == EntryKind.CONFIGURATION
-                    || entry.kind() == EntryKind.TIERED
-                    || entry.kind() == EntryKind.SHARE;
+                    || entry.kind() == TieredPayload.KIND
+                    || entry.kind() == SharePayload.KIND;
             // As NOOP entries, those of queues would count toward retention.bytes and push out their backlog.
-            EntryKind emptied = entry.kind() == EntryKind.SHARE ? EntryKind.SHARE : EntryKind.NOOP;
+            EntryKind emptied = entry.kind() == SharePayload.KIND ? SharePayload.KIND : EntryKind.NOOP;
             entries.add(
                     namesOriginal
                             ? EntryFrame.control(

@@ -599,11 +599,11 @@ public final class ReadPath {
                 : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
-        boolean hasShareEntries = false;
+        boolean hasProgressEntries = false;
         long nextOffset = minNextOffset;
         for (StoredEntry entry : entries.list()) {
             long entryEnd = entry.header().nextOffset();
-            hasShareEntries |= entry.header().kind() == EntryKind.SHARE;
+            hasProgressEntries |= entry.header().kind().isProgress();
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {
                 continue;
             }
@@ -627,7 +627,7 @@ public final class ReadPath {
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
         StoredEntries memory = entries;
-        if (discardedBytes > sizeBytes || (hasShareEntries && sizeBytes < request.maxBytes() / 2)) {
+        if (discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2)) {
             // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
             batches.replaceAll(ReadPath::copy);
             entries.close();

@@ -13,12 +13,15 @@ import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.partition.producerstate.ProducerBudget;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -261,13 +264,13 @@ public final class ProducePath {
         if (marker != null) {
             producers.apply(marker, entry.index(), appendTimeMs, EntryFrame.nextOffset(entry));
             gate.onCommitted(marker.producerId(), entry.index());
-        } else if (entry.kind() == EntryKind.COMPACT) {
+        } else if (entry.kind() == ControlKinds.COMPACT) {
             producers.applyCompaction(entry);
-        } else if (entry.kind() == EntryKind.TIERED) {
+        } else if (entry.kind() == TieredPayload.KIND) {
             producers.applyTiered(entry);
-        } else if (entry.kind() == EntryKind.SHARE) {
+        } else if (entry.kind() == SharePayload.KIND) {
             producers.applyShare(entry);
-        } else if (entry.kind() == EntryKind.LOG_START) {
+        } else if (entry.kind() == ControlKinds.LOG_START) {
             long logStartOffset = ControlPayload.logStart(entry);
             if (producers.transactions().stableOffset(logStartOffset) < logStartOffset) {
                 branches.mark(RareBranch.OPEN_TRANSACTION_TRIMMED);
@@ -350,7 +353,8 @@ public final class ProducePath {
         group.propose(
                 lastToken,
                 requests.stream()
-                        .map(request -> new ControlProposal(EntryKind.MARKER, MarkerPayload.encode(request.marker())))
+                        .map(request ->
+                                new ControlProposal(ControlKinds.MARKER, MarkerPayload.encode(request.marker())))
                         .toList());
     }
 

@@ -42,15 +42,14 @@ public record CompactionState(long boundaryOffset, long tombstoneOffset, long co
     /** Applies a COMPACT entry. A malformed one has no effect. */
     CompactionState after(Entry entry) {
         ByteBuffer payload = EntryFrame.payload(entry);
-        long copy = payload.remaining() == PAYLOAD_BYTES ? payload.getLong(2 * Long.BYTES) : 0;
-        if ((payload.remaining() != PAYLOAD_BYTES && payload.remaining() != PAYLOAD_BYTES - Long.BYTES)
-                || Math.max(payload.getLong(0), copy) > EntryFrame.nextOffset(entry)) {
+        if (payload.remaining() != PAYLOAD_BYTES
+                || Math.max(payload.getLong(0), payload.getLong(2 * Long.BYTES)) > EntryFrame.nextOffset(entry)) {
             return this;
         }
         return new CompactionState(
                 Math.max(boundaryOffset, payload.getLong()),
                 Math.max(tombstoneOffset, payload.getLong()),
-                Math.max(copyOffset, copy),
+                Math.max(copyOffset, payload.getLong()),
                 compactedOffset);
     }
 
@@ -65,11 +64,10 @@ public record CompactionState(long boundaryOffset, long tombstoneOffset, long co
 
     /** @throws IllegalArgumentException if the length is wrong */
     static CompactionState decode(byte[] bytes) {
-        boolean hasCopyOffset = bytes.length == ENCODED_BYTES;
-        if (!hasCopyOffset && bytes.length != ENCODED_BYTES - Long.BYTES) {
+        if (bytes.length != ENCODED_BYTES) {
             throw new IllegalArgumentException("a compaction state cannot have " + bytes.length + " bytes");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        return new CompactionState(in.getLong(), in.getLong(), hasCopyOffset ? in.getLong() : 0, in.getLong());
+        return new CompactionState(in.getLong(), in.getLong(), in.getLong(), in.getLong());
     }
 }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ public final class MarkerPayload {
 
     /** Returns null for another kind of entry, and for a malformed payload, which every replica ignores alike. */
     public static @Nullable TransactionMarker decode(Entry entry) {
-        if (entry.kind() != EntryKind.MARKER) {
+        if (entry.kind() != ControlKinds.MARKER) {
             return null;
         }
         ByteBuffer in = EntryFrame.payload(entry);

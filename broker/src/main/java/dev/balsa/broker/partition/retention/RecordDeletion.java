@@ -3,8 +3,8 @@ package dev.balsa.broker.partition.retention;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.fetch.ReadPath;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
-import dev.balsa.raft.log.EntryKind;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -40,7 +40,7 @@ public final class RecordDeletion {
             Callbacks.run(() -> done.accept(reads.startOffset()));
             return;
         }
-        control.append(EntryKind.LOG_START, ControlPayload.logStart(startOffset), new ControlPath.Callback() {
+        control.append(ControlKinds.LOG_START, ControlPayload.logStart(startOffset), new ControlPath.Callback() {
             @Override
             public void onCommitted() {
                 Callbacks.run(() -> done.accept(reads.startOffset()));

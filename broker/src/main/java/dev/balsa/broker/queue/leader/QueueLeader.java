@@ -5,10 +5,10 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.queue.state.QueueChange;
 import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.RecordStatus;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
-import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -223,7 +223,7 @@ final class QueueLeader {
         // Raft may be in a later term that it has yet to report.
         if (host.group().status().term() == term) {
             host.group()
-                    .propose(QueuePath.TOKEN, List.of(new ControlProposal(EntryKind.SHARE, uncommitted.getFirst())));
+                    .propose(QueuePath.TOKEN, List.of(new ControlProposal(SharePayload.KIND, uncommitted.getFirst())));
         }
     }
 

@@ -3,10 +3,10 @@ package dev.balsa.broker.queue.leader;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.common.PartitionLeadership;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -143,7 +143,7 @@ public final class QueuePath implements PartitionQueues {
         if (!isReady) {
             isReady = host.leadership().isLeaderIn(entry.term());
             followMetadata();
-        } else if (entry.kind() != EntryKind.SHARE) {
+        } else if (entry.kind() != SharePayload.KIND) {
             hasLogChanged = true;
         } else if (leader != null) {
             leader.onCommitted();

@@ -5,17 +5,14 @@ import java.nio.charset.StandardCharsets;
 
 /** Reads the output of a {@link ChangeWriter}. Throws {@link IllegalArgumentException} if it is malformed. */
 final class ChangeReader {
-    /** Locks of version 1 have no duration. This is the default of the option. */
-    private static final int VERSION_1_LOCK_MS = 30_000;
 
     private final ByteBuffer in;
-    private final long version;
     private long queueId;
 
     ChangeReader(ByteBuffer bytes) {
         this.in = bytes.duplicate();
-        this.version = number();
-        if (version < 1 || version > ChangeWriter.VERSION) {
+        long version = number();
+        if (version != ChangeWriter.VERSION) {
             throw malformed("the unknown version " + version);
         }
     }
@@ -72,9 +69,6 @@ final class ChangeReader {
     private RecordRange.Lock lock() {
         long acquisitionId = number();
         long holder = number();
-        if (version == 1) {
-            return new RecordRange.Lock(acquisitionId, holder, VERSION_1_LOCK_MS, false, false, false);
-        }
         int durationMs = upTo(Integer.MAX_VALUE);
         int flags = upTo(ChangeWriter.PROVISIONAL | ChangeWriter.FOLLOWS_EXPIRY | ChangeWriter.KEY_ORDERED);
         return new RecordRange.Lock(

@@ -1,10 +1,13 @@
 package dev.balsa.broker.queue.state;
 
+import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Encodes changes as the payloads of SHARE entries. Not thread-safe. */
 public final class SharePayload {
+    public static final EntryKind KIND = EntryKind.progress(64);
+
     /** An entry exceeds this by at most one change, of which the longest has a cause of 1 KiB. */
     private static final int FULL_BYTES = 12 << 10;
 

@@ -11,14 +11,8 @@ public record ControlProposal(EntryKind kind, byte[] payload) implements Proposa
         return EntryFrame.HEADER_BYTES + payload.length;
     }
 
-    /** Roll and log-start entries must be accepted on a full disk, because they free space. */
     @Override
-    public boolean isData() {
-        return kind == EntryKind.DATA;
-    }
-
-    @Override
-    public boolean isShare() {
-        return kind == EntryKind.SHARE;
+    public EntryKind.Priority priority() {
+        return kind.priority();
     }
 }

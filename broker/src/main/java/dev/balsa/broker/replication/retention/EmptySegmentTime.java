@@ -34,7 +34,7 @@ public final class EmptySegmentTime {
         List<SegmentExtent> corrected = new ArrayList<>(extents);
         corrected.set(
                 extents.size() - 1,
-                new SegmentExtent(baseOffset, baseOffset, active.sizeBytes(), seenMs, seenMs, active.shareBytes()));
+                new SegmentExtent(baseOffset, baseOffset, active.sizeBytes(), seenMs, seenMs, active.progressBytes()));
         return corrected;
     }
 }

@@ -6,10 +6,10 @@ import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 import java.util.Optional;
@@ -129,7 +129,7 @@ public final class LogRetention {
         recordLogStart();
         RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
         if (current != null && current.segmentBytes() != log.segmentBytes()) {
-            control.append(EntryKind.ROLL, ControlPayload.roll(current.segmentBytes()));
+            control.append(ControlKinds.ROLL, ControlPayload.roll(current.segmentBytes()));
             awaitLastEntry();
         }
     }
@@ -143,7 +143,7 @@ public final class LogRetention {
                 && log.startOffset() > log.deletedOffset()
                 && log.compacted().endOffset() == 0
                 && !remote.mayHaveRecords()) {
-            control.append(EntryKind.LOG_START, ControlPayload.logStart(log.startOffset()));
+            control.append(ControlKinds.LOG_START, ControlPayload.logStart(log.startOffset()));
         }
     }
 
@@ -200,7 +200,7 @@ public final class LogRetention {
         if (plan.rolls() || rollsToClean) {
             long segmentBytes = plan.rollSegmentBytes();
             control.append(
-                    EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
+                    ControlKinds.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
             awaitLastEntry();
         }
         // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
@@ -239,10 +239,10 @@ public final class LogRetention {
         }
         if (removal.logStartOffset() != RetentionPlan.NONE) {
             LOG.info("{}: deleting records before offset {}", group.id(), removal.logStartOffset());
-            control.append(EntryKind.LOG_START, ControlPayload.logStart(removal.logStartOffset()));
+            control.append(ControlKinds.LOG_START, ControlPayload.logStart(removal.logStartOffset()));
         }
         if (removal.compaction() != null && !remote.mayHaveRecords()) {
-            control.append(EntryKind.COMPACT, removal.compaction());
+            control.append(ControlKinds.COMPACT, removal.compaction());
         }
         awaitLastEntry();
     }

@@ -4,7 +4,7 @@ import dev.balsa.log.SegmentExtent;
 import java.util.List;
 
 /**
- * Decides when the SHARE entries in a partition's segments take so much space that they are worth removing before their
+ * Decides when the progress entries in a partition's segments take so much space that they are worth removing before their
  * records expire. All of them are superseded by the saved state of the queues.
  *
  * @param configuredBytes the limit per partition, or 0 for one that follows the size of its records
@@ -17,14 +17,14 @@ public record QueueStateLimit(long configuredBytes) {
 
     /** @param local the compacted prefix and the segments on this broker's disk, the active one last */
     public boolean isExceeded(List<SegmentExtent> local, RetentionPolicy policy) {
-        return local.stream().mapToLong(SegmentExtent::shareBytes).sum() > bytes(local, policy);
+        return local.stream().mapToLong(SegmentExtent::progressBytes).sum() > bytes(local, policy);
     }
 
     /** Whether removing the entries of the closed segments would not be enough. */
     boolean needsRoll(List<SegmentExtent> local, RetentionPolicy policy) {
         return isExceeded(local, policy)
                 && local.getLast().holdsRecord()
-                && local.getLast().shareBytes() > bytes(local, policy) / 2;
+                && local.getLast().progressBytes() > bytes(local, policy) / 2;
     }
 
     private long bytes(List<SegmentExtent> local, RetentionPolicy policy) {

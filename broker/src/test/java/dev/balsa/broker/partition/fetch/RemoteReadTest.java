@@ -278,7 +278,7 @@ class RemoteReadTest {
         upload(entries, MIB);
         fixture.group.receive(entries);
         fixture.group.receive(List.of(EntryFrame.control(
-                EntryKind.TIERED,
+                TieredPayload.KIND,
                 4,
                 1,
                 3,

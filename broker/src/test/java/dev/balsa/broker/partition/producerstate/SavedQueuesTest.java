@@ -13,7 +13,6 @@ import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.log.EntryKind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +41,7 @@ class SavedQueuesTest {
         SharePayload payload = new SharePayload();
         payload.add(1, change);
         producers.applyShare(EntryFrame.control(
-                EntryKind.SHARE, index, 1, 10, 0, payload.encode().getFirst()));
+                SharePayload.KIND, index, 1, 10, 0, payload.encode().getFirst()));
     }
 
     private static QueueState queue(Saved state) {
@@ -88,7 +87,7 @@ class SavedQueuesTest {
 
     @Test
     void aRestoredLogCannotReplaceALostState() {
-        var restored = EntryFrame.control(EntryKind.SHARE, 2, 1, 10, 0, new byte[0]);
+        var restored = EntryFrame.control(SharePayload.KIND, 2, 1, 10, 0, new byte[0]);
         producers.applyShare(restored);
         assertEquals(0, producers.queuesLostOffset());
 

@@ -20,6 +20,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.compression.Decompressor;
@@ -198,7 +199,7 @@ class QueueLeaderTest {
         }
         assertEquals(12_000, queue.stats().accepted());
         assertTrue(replica.group.entries().stream()
-                .allMatch(entry -> entry.kind() != EntryKind.SHARE || entry.sizeBytes() < 16 << 10));
+                .allMatch(entry -> entry.kind() != SharePayload.KIND || entry.sizeBytes() < 16 << 10));
     }
 
     @Test

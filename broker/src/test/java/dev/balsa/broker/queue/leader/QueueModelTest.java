@@ -8,10 +8,10 @@ import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.QueueStates;
 import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordStatus;
+import dev.balsa.broker.queue.state.SharePayload;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -260,7 +260,7 @@ class QueueModelTest {
             QueueStates steady = new QueueStates();
             QueueStates restarted = new QueueStates();
             for (Entry entry : queue.replica.group.entries()) {
-                if (entry.kind() == EntryKind.SHARE) {
+                if (entry.kind() == SharePayload.KIND) {
                     steady.apply(EntryFrame.sharedPayload(entry));
                     restarted.apply(EntryFrame.sharedPayload(entry));
                     restarted = QueueStates.of(restarted.takeChanges());
