@@ -17,7 +17,7 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.partition.producerstate.SavedQueues;
+import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;

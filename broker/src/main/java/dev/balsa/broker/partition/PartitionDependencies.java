@@ -4,8 +4,8 @@ import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.queue.leader.QueueDependencies;
+import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.tiering.UploadQueue;
@@ -20,7 +20,7 @@ import java.util.function.Function;
  */
 public record PartitionDependencies(
         MonotonicClock clock,
-        ProducerStateStore producerStates,
+        PartitionStateStore producerStates,
         LeadershipListener leadership,
         ReadPools coldReads,
         Function<RaftGroupId, TargetAssignment> targetAssignments,
@@ -28,5 +28,5 @@ public record PartitionDependencies(
         RetentionDependencies retention,
         LogCleaner cleaner,
         UploadQueue uploads,
-        QueueDependencies queues,
+        QueueFeature queues,
         RareBranches branches) {}

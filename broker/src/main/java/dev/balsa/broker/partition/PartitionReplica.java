@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.backup.partition.PartitionCapture;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -27,14 +28,14 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.produce.WriteQueue;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.OpenTransaction;
-import dev.balsa.broker.partition.producerstate.ProducerListing;
-import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
-import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
-import dev.balsa.broker.partition.producerstate.SavedQueues;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.OpenTransaction;
+import dev.balsa.broker.partition.state.ProducerListing;
+import dev.balsa.broker.partition.state.PartitionSnapshots;
+import dev.balsa.broker.partition.state.PartitionStateSaver;
+import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
 import dev.balsa.broker.queue.leader.LostQueueState;
@@ -95,7 +96,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final Set<RaftGroupId> withOpenTransactions;
     private final ProducePath produces;
     private final ReadPath reads;
-    private final ProducerStateSaver saver;
+    private final PartitionStateSaver saver;
     private final ReassignmentDriver reassignment;
     private final ControlPath control;
     private final QueuePath queues;
@@ -105,7 +106,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final SegmentPin pin;
     private final ReplicaTiering tiering;
     private final ReplicaCompaction compaction;
-    private final ProducerSnapshots snapshots;
+    private final PartitionSnapshots snapshots;
     private final ReplicaRecovery recovery;
     private final Listener listener = new Listener();
 
@@ -121,7 +122,7 @@ public final class PartitionReplica implements TransactionParticipant {
             PartitionLog log,
             PartitionSettings settings,
             PartitionDependencies dependencies,
-            ProducerStateStore.Saved saved,
+            PartitionStateStore.Saved saved,
             PartitionBudgets budgets,
             Set<RaftGroupId> withOpenTransactions) {
         GroupDescriptor descriptor = log.descriptor();
@@ -155,7 +156,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 budgets,
                 abortedMemory,
                 dependencies.branches());
-        this.saver = new ProducerStateSaver(
+        this.saver = new PartitionStateSaver(
                 group.id(), producers, dependencies.producerStates(), budgets.producers(), group::execute);
         this.reassignment =
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
@@ -206,7 +207,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
                 group, log, new StoredState(), dependencies.retention().settings());
-        this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), saver, compaction);
+        this.snapshots = new PartitionSnapshots(group.id(), producers, dependencies.producerStates(), saver, compaction);
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();
             produces.onSnapshotInstalled(state);
@@ -228,7 +229,7 @@ public final class PartitionReplica implements TransactionParticipant {
         return saver.isSaving();
     }
 
-    ProducerStateSaver producerState() {
+    PartitionStateSaver producerState() {
         return saver;
     }
 

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
-import dev.balsa.broker.partition.producerstate.StateTruncation;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionStateSaver;
+import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
+import dev.balsa.broker.partition.state.StateTruncation;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.core.RaftStatus;
@@ -26,7 +26,7 @@ public final class ReplicaRecovery {
     private final RaftGroup group;
     private final PartitionLog log;
     private final CommittedProducers producers;
-    private final ProducerStateSaver saver;
+    private final PartitionStateSaver saver;
     private final Consumer<Saved> restore;
 
     /** @param restore replaces the state in memory; called on the event loop */
@@ -34,7 +34,7 @@ public final class ReplicaRecovery {
             RaftGroup group,
             PartitionLog log,
             CommittedProducers producers,
-            ProducerStateSaver saver,
+            PartitionStateSaver saver,
             Consumer<Saved> restore) {
         this.group = group;
         this.log = log;

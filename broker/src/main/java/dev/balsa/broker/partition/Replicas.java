@@ -5,8 +5,8 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
-import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.state.PartitionStateSaver;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
@@ -43,7 +43,7 @@ public final class Replicas {
      */
     public PartitionReplica start(PartitionLog log, PartitionSettings settings, RaftSettings raft) throws IOException {
         RaftGroupId group = log.descriptor().group();
-        ProducerStateStore.Saved saved = dependencies.producerStates().load(group);
+        PartitionStateStore.Saved saved = dependencies.producerStates().load(group);
         if (saved.appliedIndex() == 0 && log.storedIndex() > 0) {
             dependencies.branches().mark(RareBranch.PRODUCER_STATE_REBUILT);
         }
@@ -99,7 +99,7 @@ public final class Replicas {
     }
 
     /** Returns the producer state of all replicas, ordered by group id. */
-    public List<ProducerStateSaver> producerStates() {
+    public List<PartitionStateSaver> producerStates() {
         return byGroup.values().stream().map(PartitionReplica::producerState).toList();
     }
 

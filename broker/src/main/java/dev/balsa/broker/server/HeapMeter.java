@@ -8,7 +8,7 @@ import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSize;
-import dev.balsa.broker.partition.producerstate.ProducerBudget;
+import dev.balsa.broker.partition.state.ProducerBudget;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
 

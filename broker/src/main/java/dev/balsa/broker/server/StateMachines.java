@@ -8,7 +8,7 @@ import dev.balsa.broker.cluster.health.RetentionHealth;
 import dev.balsa.broker.cluster.replica.HaltRecovery;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
-import dev.balsa.broker.cluster.replica.RestoreProgress;
+import dev.balsa.broker.backup.partition.RestoreProgress;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ControllerVoter;
@@ -43,7 +43,7 @@ import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
-import dev.balsa.broker.partition.fetch.RemoteCache;
+import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
@@ -51,9 +51,11 @@ import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.queue.QueueHealth;
 import dev.balsa.broker.queue.QueueMetrics;
 import dev.balsa.broker.queue.QueueSampler;
+import dev.balsa.broker.partition.state.ProducerExpiry;
+import dev.balsa.broker.partition.state.StoredPartitionStates;
 import dev.balsa.broker.queue.leader.DeadLetterSink;
 import dev.balsa.broker.queue.leader.MetadataQueuePolicies;
-import dev.balsa.broker.queue.leader.QueueDependencies;
+import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.queue.leader.QueueMemory;
 import dev.balsa.broker.queue.leader.QueueNotifier;
 import dev.balsa.broker.replication.ControllerLink;
@@ -86,7 +88,7 @@ final class StateMachines {
     final MetadataBarrier metadataBarrier;
     final TopicDefaultsCache topicDefaults;
 
-    final StoredProducers producers;
+    final StoredPartitionStates producers;
     final Replicas replicas;
     final ProducerExpiry producerExpiry;
     final LogCleaner cleaner;
@@ -135,7 +137,7 @@ final class StateMachines {
 
         retention = settings.retention(
                 context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
-        producers = new StoredProducers(
+        producers = new StoredPartitionStates(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         cleaner = startCleaner();
@@ -289,7 +291,7 @@ final class StateMachines {
                 retention,
                 cleaner,
                 uploads,
-                new QueueDependencies(
+                new QueueFeature(
                         new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory),
                 context.branches());
     }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
 
 /**
  * The remote segments that a replica has applied.

@@ -1,8 +1,7 @@
 package dev.balsa.broker.tiering;
 
 import dev.balsa.broker.partition.common.TieringStatus;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.retention.RemoteLog;
 import dev.balsa.log.RemoteSegment;

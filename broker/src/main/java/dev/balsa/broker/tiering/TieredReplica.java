@@ -1,6 +1,6 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.replication.retention.ControlLog;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.log.PartitionLog;

@@ -2,7 +2,6 @@ package dev.balsa.broker.tiering;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.objectstore.ObjectStorage;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -14,7 +13,6 @@ import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
-import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;

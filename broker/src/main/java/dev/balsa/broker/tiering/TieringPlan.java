@@ -1,6 +1,5 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
 import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;

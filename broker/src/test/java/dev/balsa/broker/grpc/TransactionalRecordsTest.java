@@ -14,7 +14,7 @@ import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.BatchProposal;
 import dev.balsa.broker.partition.produce.CheckedBatch;
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.partition.state.MarkerPayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeGroup;

@@ -13,7 +13,7 @@ import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.MemoryProducerStates;
+import dev.balsa.broker.testing.MemoryPartitionStates;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.common.error.ErrorReason;
@@ -133,7 +133,7 @@ class FollowerReadTest {
 
     @Test
     void servesNothingWhileItsSegmentsAreAheadOfItsTransactions() {
-        restart(new MemoryProducerStates(), leader.group.entries());
+        restart(new MemoryPartitionStates(), leader.group.entries());
         follower.group.commitTo(2);
         assertRefused(0);
         follower.group.commitAll();
@@ -175,13 +175,13 @@ class FollowerReadTest {
         return found.preferredReplica();
     }
 
-    private MemoryProducerStates savedState() {
+    private MemoryPartitionStates savedState() {
         leader.replica.stop();
         leader.group.run();
         return leader.states;
     }
 
-    private void restart(MemoryProducerStates states, List<Entry> stored) {
+    private void restart(MemoryPartitionStates states, List<Entry> stored) {
         follower = new ReplicaFixture(PartitionSettings.DEFAULT, states, stored);
         follower.group.follow(1, 2);
     }

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.partition.producerstate.ProducerState;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.partition.state.ProducerState;
+import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.MemoryProducerStates;
+import dev.balsa.broker.testing.MemoryPartitionStates;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.error.ErrorReason;
@@ -138,10 +138,10 @@ class IdempotenceTest {
     @Test
     void sequencesWrapAround() {
         fixture.group.leadReady(1);
-        MemoryProducerStates states = new MemoryProducerStates();
+        MemoryPartitionStates states = new MemoryPartitionStates();
         states.save(
                 fixture.replica.group(),
-                new ProducerStateStore.Saved(
+                new PartitionStateStore.Saved(
                                 0,
                                 List.of(new ProducerState(
                                         PRODUCER,
@@ -283,7 +283,7 @@ class IdempotenceTest {
         produce(0, 2);
         fixture.group.commitAll();
         List<Entry> stored = fixture.group.entries();
-        ReplicaFixture restarted = new ReplicaFixture(PartitionSettings.DEFAULT, new MemoryProducerStates(), stored);
+        ReplicaFixture restarted = new ReplicaFixture(PartitionSettings.DEFAULT, new MemoryPartitionStates(), stored);
         // Elected during replay: idempotent writes are rejected until it completes.
         restarted.group.lead(2);
         Produced early = restarted.produce(Batches.of(PRODUCER, 0, 0, 2), Acks.QUORUM);
@@ -328,8 +328,8 @@ class IdempotenceTest {
 
     @Test
     void stateAheadOfTheLogStopsTheReplica() {
-        MemoryProducerStates states = new MemoryProducerStates();
-        states.save(fixture.replica.group(), new ProducerStateStore.Saved(50, List.of()).asChange(), () -> {});
+        MemoryPartitionStates states = new MemoryPartitionStates();
+        states.save(fixture.replica.group(), new PartitionStateStore.Saved(50, List.of()).asChange(), () -> {});
         ReplicaFixture broken = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         assertThrows(IllegalStateException.class, () -> broken.group.lead(1));
     }

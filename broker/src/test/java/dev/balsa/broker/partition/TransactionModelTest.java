@@ -10,7 +10,7 @@ import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.partition.state.MarkerPayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;

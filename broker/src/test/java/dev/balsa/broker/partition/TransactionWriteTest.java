@@ -11,7 +11,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.state.OpenTransaction;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;

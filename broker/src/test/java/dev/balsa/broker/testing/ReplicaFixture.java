@@ -12,7 +12,7 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
-import dev.balsa.broker.partition.fetch.RemoteCache;
+import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
@@ -22,9 +22,9 @@ import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.partition.producerstate.ProducerExpiry;
+import dev.balsa.broker.partition.state.ProducerExpiry;
 import dev.balsa.broker.queue.leader.DeadLetterSink;
-import dev.balsa.broker.queue.leader.QueueDependencies;
+import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.queue.leader.QueueMemory;
 import dev.balsa.broker.queue.leader.QueuePolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
@@ -54,7 +54,7 @@ public final class ReplicaFixture {
     public final TestRetention retention = new TestRetention();
     public final FakeHost host = new FakeHost();
     public final FakeRegistrar coordinator = new FakeRegistrar();
-    public final MemoryProducerStates states;
+    public final MemoryPartitionStates states;
     public final ArrayDeque<Runnable> coldReads = new ArrayDeque<>();
     /** The number of cold reads that went to the pool for consumers far behind. */
     public int backlogReads;
@@ -74,14 +74,14 @@ public final class ReplicaFixture {
     }
 
     public ReplicaFixture(PartitionSettings settings) {
-        this(settings, new MemoryProducerStates(), List.of());
+        this(settings, new MemoryPartitionStates(), List.of());
     }
 
     /** A replica with a broker-wide limit on uncommitted bytes. */
     public ReplicaFixture(long maxUncommittedBytes) {
         this(
                 PartitionSettings.DEFAULT,
-                new MemoryProducerStates(),
+                new MemoryPartitionStates(),
                 List.of(),
                 Copy.of(budgets())
                         .with(
@@ -94,7 +94,7 @@ public final class ReplicaFixture {
     public static ReplicaFixture withAbortedMemory(long limitBytes) {
         return new ReplicaFixture(
                 PartitionSettings.DEFAULT,
-                new MemoryProducerStates(),
+                new MemoryPartitionStates(),
                 List.of(),
                 Copy.of(budgets())
                         .with(PartitionBudgets::aborted, new AbortedMemory(HeapAccount.fixed(limitBytes)))
@@ -107,12 +107,12 @@ public final class ReplicaFixture {
     }
 
     /** A replica that restarts with existing producer state and segments. */
-    public ReplicaFixture(PartitionSettings settings, MemoryProducerStates states, List<Entry> stored) {
+    public ReplicaFixture(PartitionSettings settings, MemoryPartitionStates states, List<Entry> stored) {
         this(settings, states, stored, budgets());
     }
 
     public ReplicaFixture(
-            PartitionSettings settings, MemoryProducerStates states, List<Entry> stored, PartitionBudgets budgets) {
+            PartitionSettings settings, MemoryPartitionStates states, List<Entry> stored, PartitionBudgets budgets) {
         this.budgets = budgets;
         this.states = states;
         PartitionDependencies dependencies = new PartitionDependencies(
@@ -131,7 +131,7 @@ public final class ReplicaFixture {
                 retention.dependencies(clock),
                 TestRetention.idleCleaner(),
                 TestRetention.noUploads(),
-                new QueueDependencies((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
+                new QueueFeature((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
                 RareBranches.NONE);
         replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));

@@ -4,9 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -34,7 +33,7 @@ class LocalDeletionTest implements DerivedState {
     void deletesOnlySegmentsThatTheSnapshotFileLists() {
         FakeLog log = new FakeLog(ReplicaFixture.descriptor(new RaftGroupId(1), "orders", 0));
         RemoteSegment segment = new RemoteSegment(new SegmentExtent(0, 10, 100, 1, 2), 3, 4, 5, 6);
-        var saved = new ProducerStateStore.Saved(9, List.of()).withRemote(RemoteSegments.of(List.of(segment), 0));
+        var saved = new PartitionStateStore.Saved(9, List.of()).withRemote(RemoteSegments.of(List.of(segment), 0));
         LocalDeletion deletion = new LocalDeletion(log, new CommittedProducers(1, saved, _ -> null), this);
         deletion.onReported(20);
 

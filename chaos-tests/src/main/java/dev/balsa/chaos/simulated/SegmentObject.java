@@ -3,7 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.tiering.RemoteSegments;
 import dev.balsa.client.TopicPartition;
 import java.util.ArrayList;
 import java.util.Comparator;

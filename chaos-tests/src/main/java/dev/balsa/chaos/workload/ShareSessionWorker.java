@@ -8,7 +8,7 @@ import dev.balsa.broker.queue.api.ShareFetchApi.Bounds;
 import dev.balsa.broker.queue.api.ShareFetchApi.Outcome;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.leader.AcquiredRange;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.error.ErrorReason;
@@ -105,16 +105,16 @@ final class ShareSessionWorker extends RawQueueConsumer {
                         random.chance(0.5));
     }
 
-    private ShareAck.Type decide(QueueAttempt attempt) {
+    private QueueAck.Type decide(QueueAttempt attempt) {
         var type = poisoned.remove(attempt)
                 ? AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE
                 : RawQueueWorker.draw(random, attempt);
         attempt.onDecided(Acknowledgement.newBuilder().setType(type), process.nowMs());
         held.remove(attempt.position());
         return switch (type) {
-            case ACKNOWLEDGE_TYPE_RELEASE -> ShareAck.Type.RELEASE;
-            case ACKNOWLEDGE_TYPE_REJECT -> ShareAck.Type.REJECT;
-            default -> ShareAck.Type.ACCEPT;
+            case ACKNOWLEDGE_TYPE_RELEASE -> QueueAck.Type.RELEASE;
+            case ACKNOWLEDGE_TYPE_REJECT -> QueueAck.Type.REJECT;
+            default -> QueueAck.Type.ACCEPT;
         };
     }
 
@@ -158,20 +158,20 @@ final class ShareSessionWorker extends RawQueueConsumer {
                     }));
         }
 
-        private Map<Partition, Result<List<ShareAck>>> acks() {
-            Map<Partition, List<ShareAck>> acks = new LinkedHashMap<>();
+        private Map<Partition, Result<List<QueueAck>>> acks() {
+            Map<Partition, List<QueueAck>> acks = new LinkedHashMap<>();
             boolean renews = random.chance(0.1);
             for (QueueAttempt attempt : List.copyOf(held.values())) {
                 boolean isProcessed = processed.remove(attempt);
                 if (isProcessed || renews) {
                     long offset = attempt.position().offset();
                     acks.computeIfAbsent(partitions.get(attempt.position().partition()), _ -> new ArrayList<>())
-                            .add(ShareAck.byHolder(
-                                    offset, offset, isProcessed ? decide(attempt) : ShareAck.Type.RENEW));
+                            .add(QueueAck.byHolder(
+                                    offset, offset, isProcessed ? decide(attempt) : QueueAck.Type.RENEW));
                     acknowledged.add(attempt);
                 }
             }
-            Map<Partition, Result<List<ShareAck>>> valid = new LinkedHashMap<>();
+            Map<Partition, Result<List<QueueAck>>> valid = new LinkedHashMap<>();
             acks.forEach((partition, list) -> valid.put(partition, new Result.Ok<>(list)));
             return valid;
         }

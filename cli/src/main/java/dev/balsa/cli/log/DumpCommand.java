@@ -2,8 +2,8 @@ package dev.balsa.cli.log;
 
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.partition.state.MarkerPayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
@@ -23,7 +23,7 @@ import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntry;
-import dev.balsa.log.entry.TieredPayload;
+import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.store.StoreInspection;
@@ -62,7 +62,7 @@ final class DumpCommand implements Callable<Integer> {
             "COMPACT",
             TieredPayload.KIND,
             "TIERED",
-            SharePayload.KIND,
+            QueuePayload.KIND,
             "QUEUE");
 
     private static final int MAX_BUFFERED_CHARS = 64 << 10;

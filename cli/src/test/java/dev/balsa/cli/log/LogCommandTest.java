@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.partition.state.MarkerPayload;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;

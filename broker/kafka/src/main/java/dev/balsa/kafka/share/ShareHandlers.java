@@ -8,7 +8,7 @@ import dev.balsa.broker.queue.api.ShareFetchApi;
 import dev.balsa.broker.queue.api.ShareFetchApi.Bounds;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.api.ShareSessions;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaConnection;
@@ -122,9 +122,9 @@ public final class ShareHandlers {
         return new Partition(new UUID(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits()), index);
     }
 
-    private static Map<Partition, Result<List<ShareAck>>> decode(
+    private static Map<Partition, Result<List<QueueAck>>> decode(
             Map<Partition, List<Batch>> batches, boolean mayRenew) {
-        Map<Partition, Result<List<ShareAck>>> acks = new LinkedHashMap<>();
+        Map<Partition, Result<List<QueueAck>>> acks = new LinkedHashMap<>();
         batches.forEach((partition, each) -> acks.put(partition, AcknowledgementBatches.decode(each, mayRenew)));
         return acks;
     }

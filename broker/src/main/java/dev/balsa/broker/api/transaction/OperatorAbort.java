@@ -5,7 +5,7 @@ import dev.balsa.broker.api.transaction.UnfinishedTransactions.Unfinished;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.state.OpenTransaction;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Optional;

@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.state.OpenTransaction;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;

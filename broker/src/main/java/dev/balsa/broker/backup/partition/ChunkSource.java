@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup.partition;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.partition.PartitionCapture;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedLog;
 import dev.balsa.log.CompactedPrefix;

@@ -2,8 +2,7 @@ package dev.balsa.broker.backup.partition;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.objectstore.ObjectKeys;
-import dev.balsa.broker.partition.producerstate.CapturedState;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.tiering.RemoteSegments;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.StoredObject;
 import java.io.IOException;

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.PartitionCapture;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.io.ObjectStore;

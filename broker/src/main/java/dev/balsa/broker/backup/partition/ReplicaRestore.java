@@ -2,8 +2,7 @@ package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.producerstate.CapturedState;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.proto.internal.v1.BackupChunk;
 import dev.balsa.proto.internal.v1.PartitionBackup;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRestore implements AutoCloseable {
     private final PartitionLog log;
-    private final ProducerStateStore producers;
+    private final PartitionStateStore producers;
     private final StoredObject description;
     private final Configuration voters;
     private @Nullable RestoredLog restored;
@@ -41,7 +40,7 @@ public final class ReplicaRestore implements AutoCloseable {
     private boolean isComplete;
 
     public ReplicaRestore(
-            PartitionLog log, ProducerStateStore producers, RestoreSource source, List<ReplicaId> voters) {
+            PartitionLog log, PartitionStateStore producers, RestoreSource source, List<ReplicaId> voters) {
         this.log = log;
         this.producers = producers;
         this.description = StoredObjects.reference(source.key(), source.sizeBytes(), source.checksum());

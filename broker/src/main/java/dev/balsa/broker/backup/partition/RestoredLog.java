@@ -1,11 +1,11 @@
 package dev.balsa.broker.backup.partition;
 
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.entry.TieredPayload;
+import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -54,9 +54,9 @@ record RestoredLog(PartitionBackup backup, Configuration voters) {
             Entry entry = EntryFrame.decode(in);
             boolean namesOriginal = entry.kind() == EntryKind.CONFIGURATION
                     || entry.kind() == TieredPayload.KIND
-                    || entry.kind() == SharePayload.KIND;
+                    || entry.kind() == QueuePayload.KIND;
             // As NOOP entries, those of queues would count toward retention.bytes and push out their backlog.
-            EntryKind emptied = entry.kind() == SharePayload.KIND ? SharePayload.KIND : EntryKind.NOOP;
+            EntryKind emptied = entry.kind() == QueuePayload.KIND ? QueuePayload.KIND : EntryKind.NOOP;
             entries.add(
                     namesOriginal
                             ? EntryFrame.control(

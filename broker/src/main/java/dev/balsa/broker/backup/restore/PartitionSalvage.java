@@ -12,14 +12,13 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.producerstate.AbortedChunk;
-import dev.balsa.broker.partition.producerstate.CapturedState;
-import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.RemoteSegments;
-import dev.balsa.broker.partition.producerstate.SavedQueues;
-import dev.balsa.broker.partition.producerstate.TransactionReplay;
-import dev.balsa.broker.partition.producerstate.TransactionState;
+import dev.balsa.broker.partition.state.AbortedChunk;
+import dev.balsa.broker.backup.partition.CapturedState;
+import dev.balsa.broker.partition.state.CompactionState;
+import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.queue.state.SavedQueues;
+import dev.balsa.broker.partition.state.TransactionState;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.proto.internal.v1.BackupChunk;
@@ -147,11 +146,11 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<Result> salvage(PartitionBackup backup, List<NeededObject> listed) {
-        record Decoded(ProducerStateStore.Saved state, List<NeededObject> objects) {}
+        record Decoded(PartitionStateStore.Saved state, List<NeededObject> objects) {}
         return tasks.onStore(_ -> new Decoded(
                         CapturedState.decode(backup.getState()::newInput), NeededObject.ofPartition(topic(), backup)))
                 .thenCompose(decoded -> {
-                    ProducerStateStore.Saved state = decoded.state;
+                    PartitionStateStore.Saved state = decoded.state;
                     boolean continues = !listed.isEmpty() && !state.compaction().isCompacted();
                     List<NeededObject> chunks = decoded.objects.stream()
                             .skip(2L * state.remote().segments().size())
@@ -312,7 +311,7 @@ final class PartitionSalvage {
     private CompletableFuture<Result> continueThrough(
             List<NeededObject> listed,
             PartitionBackup backup,
-            ProducerStateStore.Saved state,
+            PartitionStateStore.Saved state,
             List<NeededObject> chunks) {
         isChanged = true;
         var replay = new TransactionReplay(
@@ -326,7 +325,7 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<Result> finish(
-            PartitionBackup backup, ProducerStateStore.Saved state, List<AbortedChunk> aborted) {
+            PartitionBackup backup, PartitionStateStore.Saved state, List<AbortedChunk> aborted) {
         PartitionBackup.Builder salvaged = backup.toBuilder().clearObjects();
         if (backup.hasPrefix()) {
             salvaged.setPrefix(Gaps.without(backup.getPrefix(), lostOfPrefix));

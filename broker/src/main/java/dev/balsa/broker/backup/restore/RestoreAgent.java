@@ -2,7 +2,7 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.cluster.replica.RestoreProgress;
+import dev.balsa.broker.backup.partition.RestoreProgress;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.backup.NeededObject;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.producerstate.TransactionReplay;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.io.ObjectStoreException;

@@ -4,7 +4,7 @@ import dev.balsa.broker.metadata.ImageStore;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -32,7 +32,7 @@ public record LifecycleDependencies(
         Replicas replicas,
         Map<String, ReplicaFactory> internalTopics,
         ImageStore images,
-        ProducerStateStore producers,
+        PartitionStateStore producers,
         PartitionSettings partitionSettings,
         RaftSettings raftSettings,
         ObjectStorage objects,

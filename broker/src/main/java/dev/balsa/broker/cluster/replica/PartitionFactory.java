@@ -3,7 +3,7 @@ package dev.balsa.broker.cluster.replica;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
@@ -11,7 +11,7 @@ import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;
 
 /** Runs the replicas of user topics. */
-record PartitionFactory(Replicas replicas, PartitionSettings settings, ProducerStateStore producers)
+record PartitionFactory(Replicas replicas, PartitionSettings settings, PartitionStateStore producers)
         implements ReplicaFactory {
     @Override
     public void start(PartitionLog log, RaftSettings raft) throws IOException {

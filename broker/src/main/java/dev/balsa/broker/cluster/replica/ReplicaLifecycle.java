@@ -1,5 +1,7 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.backup.partition.RestoreQueue;
+import dev.balsa.broker.backup.partition.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;

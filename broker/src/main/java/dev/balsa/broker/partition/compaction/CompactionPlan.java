@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.partition.state.CompactionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.CompactedPrefix;

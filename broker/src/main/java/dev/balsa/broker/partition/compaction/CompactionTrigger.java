@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.CompactionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.broker.partition.producerstate.AbortedTransactions;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
+import dev.balsa.broker.partition.state.AbortedTransactions;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.CompactionState;
+import dev.balsa.broker.partition.state.PartitionSnapshots;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * prefix makes obsolete, and obtains the prefix for an incoming snapshot. Does nothing until the partition is first
  * compacted. Event loop only, except for the methods of {@link CleanableReplica}.
  */
-public final class ReplicaCompaction implements CleanableReplica, ProducerSnapshots.Prefix {
+public final class ReplicaCompaction implements CleanableReplica, PartitionSnapshots.Prefix {
     private record Aborted(AbortedTransactions transactions) implements AbortedLookup {
         @Override
         public Predicate<StoredEntry> between(long fromOffset, long toOffset) {

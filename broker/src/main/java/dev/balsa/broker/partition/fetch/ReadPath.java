@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.broker.tiering.RemoteReader;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -7,11 +8,11 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.producerstate.AbortedBatches;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.OpenTransaction;
-import dev.balsa.broker.partition.producerstate.ProducerListing;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.state.AbortedBatches;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.OpenTransaction;
+import dev.balsa.broker.partition.state.ProducerListing;
+import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RemoteSegment;
@@ -371,7 +372,7 @@ public final class ReadPath {
     }
 
     public void listProducers(
-            ProducerStateStore store,
+            PartitionStateStore store,
             int maxIdle,
             boolean allowsFollower,
             Consumer<ProducerListing.Listed> found,

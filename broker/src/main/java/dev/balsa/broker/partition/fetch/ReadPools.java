@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
+import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.log.PartitionLog;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.broker.partition.producerstate.AbortedTransactions;
+import dev.balsa.broker.partition.state.AbortedTransactions;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;

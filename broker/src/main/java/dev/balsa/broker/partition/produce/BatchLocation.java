@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.metadata.TimestampType;
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Callbacks;
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;

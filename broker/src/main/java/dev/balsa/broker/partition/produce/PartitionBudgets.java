@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
-import dev.balsa.broker.partition.producerstate.ProducerBudget;
+import dev.balsa.broker.partition.state.ProducerBudget;
 
 /** The broker-wide budgets that all partition replicas share. */
 public record PartitionBudgets(UncommittedBytes uncommitted, AbortedMemory aborted, ProducerBudget producers) {

@@ -8,12 +8,12 @@ import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
-import dev.balsa.broker.partition.producerstate.ProducerBudget;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.MarkerPayload;
+import dev.balsa.broker.partition.state.ProducerBudget;
+import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.WrittenBatch;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
@@ -21,7 +21,7 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.TieredPayload;
+import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -157,7 +157,7 @@ public final class ProducePath {
         requestFlush();
     }
 
-    public void onSnapshotInstalled(ProducerStateStore.Saved state) {
+    public void onSnapshotInstalled(PartitionStateStore.Saved state) {
         tailLoaded = false;
         dropTail();
         producers.restore(state);
@@ -268,7 +268,7 @@ public final class ProducePath {
             producers.applyCompaction(entry);
         } else if (entry.kind() == TieredPayload.KIND) {
             producers.applyTiered(entry);
-        } else if (entry.kind() == SharePayload.KIND) {
+        } else if (entry.kind() == QueuePayload.KIND) {
             producers.applyShare(entry);
         } else if (entry.kind() == ControlKinds.LOG_START) {
             long logStartOffset = ControlPayload.logStart(entry);

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
-import dev.balsa.broker.partition.producerstate.ProducerState;
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.ProducerState;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import java.util.ArrayDeque;

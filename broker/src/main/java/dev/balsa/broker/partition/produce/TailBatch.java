@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import org.jspecify.annotations.Nullable;
 
 /** An idempotent batch that is proposed or appended, but not committed. Event loop only. */

@@ -16,6 +16,8 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.queue.leader.ShareAck;
 import dev.balsa.broker.queue.leader.ShareRequest;
+import dev.balsa.broker.queue.leader.QueueAck;
+import dev.balsa.broker.queue.leader.QueueRequest;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
@@ -43,7 +45,7 @@ final class Acknowledgements {
 
     private record Target(long queueId, int partition) {}
 
-    private record Item(int index, ShareAck ack) {}
+    private record Item(int index, QueueAck ack) {}
 
     private final DeliveryDependencies shared;
     private final Access access;
@@ -72,9 +74,9 @@ final class Acknowledgements {
         for (int i = 0; i < results.length; i++) {
             try {
                 Acknowledgement message = request.getAcknowledgements(i);
-                ShareAck.Type type = type(message);
+                QueueAck.Type type = type(message);
                 Receipts.Receipt receipt = receipts.decode(message.getReceipt());
-                var ack = new ShareAck(
+                var ack = new QueueAck(
                         receipt.offset(),
                         receipt.offset(),
                         receipt.acquisitionId(),
@@ -94,14 +96,14 @@ final class Acknowledgements {
                         .build());
     }
 
-    private static ShareAck.Type type(Acknowledgement message) throws FailureException {
+    private static QueueAck.Type type(Acknowledgement message) throws FailureException {
         return switch (message.getType()) {
-            case ACKNOWLEDGE_TYPE_ACCEPT -> ShareAck.Type.ACCEPT;
-            case ACKNOWLEDGE_TYPE_RELEASE -> ShareAck.Type.RELEASE;
-            case ACKNOWLEDGE_TYPE_REJECT -> ShareAck.Type.REJECT;
-            case ACKNOWLEDGE_TYPE_RENEW -> ShareAck.Type.RENEW;
-            case ACKNOWLEDGE_TYPE_RETURN -> ShareAck.Type.RETURN;
-            case ACKNOWLEDGE_TYPE_START -> ShareAck.Type.START;
+            case ACKNOWLEDGE_TYPE_ACCEPT -> QueueAck.Type.ACCEPT;
+            case ACKNOWLEDGE_TYPE_RELEASE -> QueueAck.Type.RELEASE;
+            case ACKNOWLEDGE_TYPE_REJECT -> QueueAck.Type.REJECT;
+            case ACKNOWLEDGE_TYPE_RENEW -> QueueAck.Type.RENEW;
+            case ACKNOWLEDGE_TYPE_RETURN -> QueueAck.Type.RETURN;
+            case ACKNOWLEDGE_TYPE_START -> QueueAck.Type.START;
             case ACKNOWLEDGE_TYPE_UNSPECIFIED, UNRECOGNIZED ->
                 throw Failures.invalid(
                                 "the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START")
@@ -114,7 +116,7 @@ final class Acknowledgements {
             throw Failures.invalid("delay_ms is " + message.getDelayMs() + "; it must be in 0.." + MAX_DELAY_MS)
                     .toException();
         }
-        return message.hasDelayMs() ? message.getDelayMs() : ShareAck.BACKOFF;
+        return message.hasDelayMs() ? message.getDelayMs() : QueueAck.BACKOFF;
     }
 
     /** Gives each item a result, and never fails. */
@@ -162,14 +164,14 @@ final class Acknowledgements {
     private CompletableFuture<?> apply(PartitionReplica replica, QueueImage queue, List<Item> requested) {
         List<Item> items = new ArrayList<>(requested.size());
         for (Item item : requested) {
-            if (item.ack().type() != ShareAck.Type.RENEW || allowsRenew()) {
+            if (item.ack().type() != QueueAck.Type.RENEW || allowsRenew()) {
                 items.add(item);
             } else {
                 results[item.index()] = failed(Failures.invalid(
                         "the group does not allow renewing locks; set its option share.renew.acknowledge.enable=true"));
             }
         }
-        var share = ShareRequest.acknowledge(
+        var share = QueueRequest.acknowledge(
                 queue.id(),
                 StateQuota.of(shared.quotas(), access.context()).caller("", false),
                 items.stream().map(Item::ack).toList());

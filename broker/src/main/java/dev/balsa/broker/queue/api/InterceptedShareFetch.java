@@ -12,7 +12,7 @@ import dev.balsa.broker.queue.api.ShareFetchApi.Outcome;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.api.ShareFetchApi.Request;
 import dev.balsa.broker.queue.api.ShareFetchApi.Response;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -42,8 +42,8 @@ final class InterceptedShareFetch {
 
     CompletableFuture<Response> start() {
         boolean endsLocks = request.acks().values().stream()
-                .anyMatch(acks -> acks instanceof Result.Ok<List<ShareAck>>(var valid)
-                        && valid.stream().anyMatch(ack -> ack.type() != ShareAck.Type.RENEW));
+                .anyMatch(acks -> acks instanceof Result.Ok<List<QueueAck>>(var valid)
+                        && valid.stream().anyMatch(ack -> ack.type() != QueueAck.Type.RENEW));
         CompletableFuture<Response> acknowledged = endsLocks
                 ? intercept(Operation.ACKNOWLEDGE, request.acks().keySet(), this::acknowledge)
                 : acknowledge(request.acks().keySet());
@@ -67,7 +67,7 @@ final class InterceptedShareFetch {
     }
 
     private CompletableFuture<Response> serve(
-            Map<Partition, ShareSession.Supply> fetched, Map<Partition, Result<List<ShareAck>>> acks) {
+            Map<Partition, ShareSession.Supply> fetched, Map<Partition, Result<List<QueueAck>>> acks) {
         List<Partition> added =
                 request.added().stream().filter(fetched::containsKey).toList();
         var part = new Request(
@@ -100,9 +100,9 @@ final class InterceptedShareFetch {
         for (Outcome outcome : served.outcomes()) {
             Partition partition = outcome.partition();
             if (outcome.ackFailure() == null
-                    && request.acks().get(partition) instanceof Result.Ok<List<ShareAck>>(var acks)) {
+                    && request.acks().get(partition) instanceof Result.Ok<List<QueueAck>>(var acks)) {
                 acks.stream()
-                        .filter(ack -> ack.type() == ShareAck.Type.ACCEPT)
+                        .filter(ack -> ack.type() == QueueAck.Type.ACCEPT)
                         .forEach(ack -> effects.add(call.effect(
                                 topic(partition), partition.index(), ack.firstOffset(), ack.lastOffset() + 1, 0)));
             }

@@ -6,8 +6,8 @@ import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.leader.AcquiredRange;
-import dev.balsa.broker.queue.leader.ShareRequest;
-import dev.balsa.broker.queue.leader.ShareResult;
+import dev.balsa.broker.queue.leader.QueueRequest;
+import dev.balsa.broker.queue.leader.QueueResult;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
@@ -38,17 +38,17 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
         if (quota.meter().delayNanos() > 0) {
             return Futures.failed(quota.exceeded());
         }
-        var request = new ShareRequest(
+        var request = new QueueRequest(
                 queueId,
                 quota.caller("", demand.isConcurrent()),
                 List.of(),
                 demand.maxRecords(),
                 demand.maxBytes(),
-                ShareRequest.Mode.UNCOMPRESSED);
+                QueueRequest.Mode.UNCOMPRESSED);
         return replica.queues().share(request).thenCompose(result -> respond(result, demand));
     }
 
-    private CompletableFuture<ReceiveResponse> respond(ShareResult result, Demand demand) {
+    private CompletableFuture<ReceiveResponse> respond(QueueResult result, Demand demand) {
         MemoryAccount memory = demand.context().memory();
         if (result.acquired().isEmpty()) {
             return result.acquireFailure() == null
@@ -69,13 +69,13 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
         shared.router().observer().onFetched(replica.partition().topic(), result.batches());
         return CompletableFuture.supplyAsync(
                 () -> decode(
-                        result, demand.isConcurrent() && result.attempt() == ShareResult.Attempt.LAST_AFTER_EXPIRY),
+                        result, demand.isConcurrent() && result.attempt() == QueueResult.Attempt.LAST_AFTER_EXPIRY),
                 sizeBytes <= MAX_INLINE_BYTES
                         ? Runnable::run
                         : shared.responses().forConnectionOf(memory));
     }
 
-    private ReceiveResponse decode(ShareResult result, boolean runsAlone) {
+    private ReceiveResponse decode(QueueResult result, boolean runsAlone) {
         ReceiveResponse.Builder response = ReceiveResponse.newBuilder().setLockMs(result.lockMs());
         int partition = replica.partition().partition();
         Iterator<AcquiredRange> ranges = result.acquired().iterator();
@@ -108,7 +108,7 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
         return response.build();
     }
 
-    private void undoFrom(long offset, ShareResult result) {
+    private void undoFrom(long offset, QueueResult result) {
         List<AcquiredRange> rest = result.acquired().stream()
                 .filter(range -> range.lastOffset() >= offset)
                 .map(range -> new AcquiredRange(

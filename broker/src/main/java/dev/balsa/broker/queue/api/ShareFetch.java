@@ -15,9 +15,9 @@ import dev.balsa.broker.queue.api.ShareSession.Supply;
 import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.queue.config.QueueOptions;
 import dev.balsa.broker.queue.leader.AcquiredRange;
-import dev.balsa.broker.queue.leader.ShareAck;
-import dev.balsa.broker.queue.leader.ShareRequest;
-import dev.balsa.broker.queue.leader.ShareResult;
+import dev.balsa.broker.queue.leader.QueueAck;
+import dev.balsa.broker.queue.leader.QueueRequest;
+import dev.balsa.broker.queue.leader.QueueResult;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.Resource;
@@ -59,7 +59,7 @@ final class ShareFetch {
         final Partition id;
         Supply supply = Supply.NONE;
         boolean isNamed;
-        List<ShareAck> unsentAcks = List.of();
+        List<QueueAck> unsentAcks = List.of();
         List<AcquiredRange> acquired = List.of();
         List<ByteBuffer> batches = List.of();
 
@@ -104,7 +104,7 @@ final class ShareFetch {
     private final ShareFetchApi.Request request;
     private final Quotas.Meter meter;
     private final StateQuota stateQuota;
-    private final ShareRequest.Caller caller;
+    private final QueueRequest.Caller caller;
     private final long startNanos;
     private final CompletableFuture<ShareFetchApi.Response> response = new CompletableFuture<>();
 
@@ -159,7 +159,7 @@ final class ShareFetch {
             }
             for (Part part : parts.values()) {
                 if (!part.unsentAcks.isEmpty()) {
-                    call(part, ShareRequest.acknowledge(part.target().queueId(), caller, part.unsentAcks));
+                    call(part, QueueRequest.acknowledge(part.target().queueId(), caller, part.unsentAcks));
                 }
             }
         });
@@ -185,14 +185,14 @@ final class ShareFetch {
         return part;
     }
 
-    private void addAcks(Part part, Result<List<ShareAck>> acks) {
+    private void addAcks(Part part, Result<List<QueueAck>> acks) {
         part.isNamed = true;
         if (part.target == null) {
             part.ackFailure = part.fetchFailure;
             return;
         }
         acks.match(valid -> part.unsentAcks = valid, failure -> part.ackFailure = failure);
-        if (part.unsentAcks.stream().anyMatch(ack -> ack.type() == ShareAck.Type.RENEW)
+        if (part.unsentAcks.stream().anyMatch(ack -> ack.type() == QueueAck.Type.RENEW)
                 && !QueueOptions.of(
                                 dependencies.metadata().image(), part.target().queue())
                         .allowsRenew()) {
@@ -321,7 +321,7 @@ final class ShareFetch {
 
     private void acquire(LastDeliveries.@Nullable Claim granted) {
         claim = granted;
-        ShareRequest.Caller acquirer = granted == null
+        QueueRequest.Caller acquirer = granted == null
                         && ShareWait.mayUseOtherBrokers(
                                 turn, dependencies.metadata().image())
                 ? caller.deferringLast()
@@ -337,18 +337,18 @@ final class ShareFetch {
         int maxRecords = bounds.maxRecords() / acquisitions;
         int maxBytes = Math.max(1, meter.limit(bounds.maxBytes()) / acquisitions);
         var mode = bounds.isRecordLimit() || acquisitions > 1
-                ? ShareRequest.Mode.RECORD_LIMIT
-                : ShareRequest.Mode.WHOLE_BATCHES;
+                ? QueueRequest.Mode.RECORD_LIMIT
+                : QueueRequest.Mode.WHOLE_BATCHES;
         for (Part part : round) {
             call(
                     part,
-                    new ShareRequest(part.target().queueId(), acquirer, part.unsentAcks, maxRecords, maxBytes, mode));
+                    new QueueRequest(part.target().queueId(), acquirer, part.unsentAcks, maxRecords, maxBytes, mode));
         }
     }
 
-    private void call(Part part, ShareRequest sent) {
+    private void call(Part part, QueueRequest sent) {
         part.unsentAcks = List.of();
-        CompletableFuture<ShareResult> call = part.target().queues().share(sent);
+        CompletableFuture<QueueResult> call = part.target().queues().share(sent);
         int number = nextCall++;
         calls.put(number, call);
         when(call, (result, thrown) -> {
@@ -362,7 +362,7 @@ final class ShareFetch {
             if (sent.maxRecords() > 0) {
                 acquisitions--;
                 part.fetchFailure = result == null ? Futures.failure(thrown) : result.acquireFailure();
-                if (result != null && result.attempt() == ShareResult.Attempt.DEFERRED) {
+                if (result != null && result.attempt() == QueueResult.Attempt.DEFERRED) {
                     onDeferred(part);
                 } else if (result == null || result.acquired().isEmpty()) {
                     onNothing(part);
@@ -373,7 +373,7 @@ final class ShareFetch {
         });
     }
 
-    private static @Nullable Failure firstFailure(ShareResult result) {
+    private static @Nullable Failure firstFailure(QueueResult result) {
         Map<Integer, Failure> failures = result.ackFailures();
         return failures.isEmpty() ? null : failures.get(Collections.min(failures.keySet()));
     }
@@ -398,13 +398,13 @@ final class ShareFetch {
         }
     }
 
-    private void onRecords(Part part, ShareRequest sent, ShareResult result) {
+    private void onRecords(Part part, QueueRequest sent, QueueResult result) {
         part.acquired = result.acquired();
         part.batches = result.batches();
         long bytes = part.sizeBytes();
         expect(part, part.records() >= sent.maxRecords() || bytes >= sent.maxBytes() ? Supply.BACKLOG : Supply.SOME);
         stopFetching();
-        boolean isLastDelivery = result.attempt() != ShareResult.Attempt.NOT_LAST;
+        boolean isLastDelivery = result.attempt() != QueueResult.Attempt.NOT_LAST;
         if (isLastDelivery && !hasLastDelivery) {
             // The consumer may fail the whole response because of another partition's record.
             parts.values().stream()

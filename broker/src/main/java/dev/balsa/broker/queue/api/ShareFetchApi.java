@@ -13,7 +13,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.queue.leader.AcquiredRange;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -70,7 +70,7 @@ public final class ShareFetchApi {
             int epoch,
             List<Partition> added,
             List<Partition> forgotten,
-            Map<Partition, Result<List<ShareAck>>> acks,
+            Map<Partition, Result<List<QueueAck>>> acks,
             Bounds bounds) {}
 
     /**

@@ -1,7 +1,7 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -88,11 +88,11 @@ final class ShareSession {
         return new Turn(this, ++turns, request.bounds().maxRecords() == 0 ? Map.of() : new LinkedHashMap<>(fetched));
     }
 
-    private void subtract(Partition partition, List<ShareAck> acks) {
-        for (ShareAck ack : acks) {
+    private void subtract(Partition partition, List<QueueAck> acks) {
+        for (QueueAck ack : acks) {
             long records = ack.lastOffset() - ack.firstOffset() + 1;
             unpolled.computeIfPresent(partition, (_, count) -> count > records ? count - records : null);
-            if (ack.type() != ShareAck.Type.RENEW) {
+            if (ack.type() != QueueAck.Type.RENEW) {
                 held.computeIfPresent(partition, (_, count) -> Math.max(0, count - records));
             }
         }

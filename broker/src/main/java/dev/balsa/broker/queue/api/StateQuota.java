@@ -5,7 +5,7 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.queue.leader.ShareRequest;
+import dev.balsa.broker.queue.leader.QueueRequest;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Quota;
 import java.util.concurrent.TimeUnit;
@@ -19,9 +19,9 @@ record StateQuota(Principal principal, Quotas.Meter meter) {
         return new StateQuota(context.principal(), quotas.meter(context, Quota.Direction.PRODUCE));
     }
 
-    ShareRequest.Caller caller(String holder, boolean isConcurrent) {
+    QueueRequest.Caller caller(String holder, boolean isConcurrent) {
         String name = principal.equals(Principal.ANONYMOUS) ? "" : principal.name();
-        return new ShareRequest.Caller(holder, name, isConcurrent, false, meter::charge);
+        return new QueueRequest.Caller(holder, name, isConcurrent, false, meter::charge);
     }
 
     /** @throws FailureException {@code THROTTLED} while the caller is over the quota */

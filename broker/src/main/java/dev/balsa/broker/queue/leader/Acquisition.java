@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Locks records for one request, within its limits, and collects their batches. */
 final class Acquisition {
-    private final ShareRequest request;
+    private final QueueRequest request;
     private final List<AcquiredRange> ranges = new ArrayList<>();
     private final List<ByteBuffer> batches = new ArrayList<>();
     /** The records taken from {@link #partial}. */
     private final BitSet selected = new BitSet();
 
     private @Nullable IndexedBatch partial;
-    private ShareResult.Attempt attempt = ShareResult.Attempt.NOT_LAST;
+    private QueueResult.Attempt attempt = QueueResult.Attempt.NOT_LAST;
     private long records;
     private long sizeBytes;
 
-    Acquisition(ShareRequest request) {
+    Acquisition(QueueRequest request) {
         this.request = request;
     }
 
@@ -34,12 +34,12 @@ final class Acquisition {
         return batches;
     }
 
-    ShareResult.Attempt attempt() {
+    QueueResult.Attempt attempt() {
         return attempt;
     }
 
     void fill(RecordSelector selector, QueueDecider decider, QueuePolicy policy) {
-        boolean roundsUp = request.mode() == ShareRequest.Mode.WHOLE_BATCHES && !policy.isKeyOrdered();
+        boolean roundsUp = request.mode() == QueueRequest.Mode.WHOLE_BATCHES && !policy.isKeyOrdered();
         RecordRange.Lock lock = decider.newLock(request.caller());
         long maxTogether = Integer.MAX_VALUE;
         while (records < Math.min(request.maxRecords(), maxTogether)) {
@@ -50,7 +50,7 @@ final class Acquisition {
             RecordRange range = run.range();
             int deliveryCount = decider.nextDeliveryCount(range);
             if (records == 0 && request.caller().defersLast() && policy.maxRecordsWith(deliveryCount) == 1) {
-                attempt = ShareResult.Attempt.DEFERRED;
+                attempt = QueueResult.Attempt.DEFERRED;
                 break;
             }
             maxTogether = Math.min(maxTogether, policy.maxRecordsWith(deliveryCount));
@@ -60,7 +60,7 @@ final class Acquisition {
             }
             records += count;
             if (deliveryCount >= policy.deliveryLimit()) {
-                attempt = range.lastLock() == null ? ShareResult.Attempt.LAST : ShareResult.Attempt.LAST_AFTER_EXPIRY;
+                attempt = range.lastLock() == null ? QueueResult.Attempt.LAST : QueueResult.Attempt.LAST_AFTER_EXPIRY;
             }
             add(decider.acquire(run.first(count).range(), lock));
         }
@@ -70,7 +70,7 @@ final class Acquisition {
     /** Returns how many of the records fit. */
     private long take(RecordSelector.Run run, BatchCache cache) {
         RecordBatch batch = run.span().batch();
-        boolean mustDecode = request.mode() == ShareRequest.Mode.UNCOMPRESSED
+        boolean mustDecode = request.mode() == QueueRequest.Mode.UNCOMPRESSED
                 && (batch.isCompressed() || sizeBytes + batch.sizeBytes() > request.maxBytes());
         if (run.range().size() == batch.recordCount() && !mustDecode) {
             if (!reserve(batch.sizeBytes())) {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.queue.leader;
 
-import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.log.PartitionLog;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

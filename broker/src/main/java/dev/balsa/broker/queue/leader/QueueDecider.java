@@ -73,7 +73,7 @@ final class QueueDecider {
         return holder.isEmpty() ? 0 : IndexedBatch.hash(bytes, 0, bytes.length);
     }
 
-    RecordRange.Lock newLock(ShareRequest.Caller caller) {
+    RecordRange.Lock newLock(QueueRequest.Caller caller) {
         QueuePolicy policy = working.policy();
         return new RecordRange.Lock(
                 ++lastAcquisitionId,
@@ -131,7 +131,7 @@ final class QueueDecider {
     }
 
     /** Returns the failures by position. */
-    Map<Integer, Failure> acknowledge(String holder, List<ShareAck> acks) {
+    Map<Integer, Failure> acknowledge(String holder, List<QueueAck> acks) {
         Map<Integer, Failure> failures = new TreeMap<>();
         long holderHash = hash(holder);
         for (int from = 0, to = 1; from < acks.size(); from = to++) {
@@ -153,12 +153,12 @@ final class QueueDecider {
         return failures;
     }
 
-    private @Nullable Failure acknowledge(long holder, ShareAck ack, long endOffset) {
+    private @Nullable Failure acknowledge(long holder, QueueAck ack, long endOffset) {
         List<RecordRange> ranges = state.between(ack.firstOffset(), endOffset);
         QueueChange.Remember memory =
                 new QueueChange.Remember(ack.firstOffset(), endOffset, ack.acquisitionId(), code(ack.type()));
         boolean isRemembered =
-                ack.acquisitionId() != ShareAck.BY_HOLDER && !ack.type().keepsLock();
+                ack.acquisitionId() != QueueAck.BY_HOLDER && !ack.type().keepsLock();
         long offset = ack.firstOffset();
         for (RecordRange range : ranges) {
             if (range.firstOffset() == offset && holds(holder, ack, range)) {
@@ -197,7 +197,7 @@ final class QueueDecider {
         }
     }
 
-    private static int code(ShareAck.Type type) {
+    private static int code(QueueAck.Type type) {
         return switch (type) {
             case ACCEPT -> 1;
             case RELEASE -> 2;
@@ -207,7 +207,7 @@ final class QueueDecider {
         };
     }
 
-    private boolean holds(long holder, ShareAck ack, RecordRange range) {
+    private boolean holds(long holder, QueueAck ack, RecordRange range) {
         RecordRange.Lock lock = range.lastLock();
         if (lock == null
                 || lock.acquisitionId() == 0
@@ -220,7 +220,7 @@ final class QueueDecider {
                 && working.chargedShare().isExceeded()) {
             return false;
         }
-        return ack.acquisitionId() == ShareAck.BY_HOLDER
+        return ack.acquisitionId() == QueueAck.BY_HOLDER
                 ? holder != 0 && lock.holder() == holder
                 : lock.acquisitionId() == ack.acquisitionId();
     }
@@ -243,7 +243,7 @@ final class QueueDecider {
                 .with("state", found);
     }
 
-    private void release(RecordRange range, ShareAck ack) {
+    private void release(RecordRange range, QueueAck ack) {
         long delayMs = Math.min(
                 MAX_DELAY_MS, ack.delayMs() < 0 ? working.policy().backoffAfter(range.deliveryCount()) : ack.delayMs());
         retry(

@@ -38,7 +38,7 @@ public record QueueHost(
         MonotonicClock clock,
         Executor decoders,
         RetentionDependencies retention,
-        QueueDependencies shared,
+        QueueFeature shared,
         RareBranches branches) {
     private static final long BARRIER_NANOS = TimeUnit.SECONDS.toNanos(5);
 

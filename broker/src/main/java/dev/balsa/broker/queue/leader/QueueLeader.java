@@ -5,7 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.queue.state.QueueChange;
 import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.RecordStatus;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
@@ -35,13 +35,13 @@ final class QueueLeader {
     private final int term;
     private final QueueClock clock;
     private final QueueReporter reporter;
-    private final Map<Long, LedQueue> queues = new TreeMap<>();
+    private final Map<Long, QueueLeaderState> queues = new TreeMap<>();
     private final Set<Long> awake = new LinkedHashSet<>();
     /** Queues whose deletion the controller has confirmed. */
     private final Set<Long> deleted = new TreeSet<>();
 
     private final ArrayDeque<byte[]> uncommitted = new ArrayDeque<>();
-    private @Nullable ShareRound round;
+    private @Nullable QueueRound round;
     private @Nullable Failure diskFull;
     private long proposeNanos = QueueClock.NEVER;
     private long confirmNanos = QueueClock.NEVER;
@@ -61,11 +61,11 @@ final class QueueLeader {
     }
 
     /** Returns the queue for a call. */
-    LedQueue queue(long queueId) throws FailureException {
+    QueueLeaderState queue(long queueId) throws FailureException {
         if (diskFull != null) {
             throw diskFull.toException();
         }
-        LedQueue queue = queues.get(queueId);
+        QueueLeaderState queue = queues.get(queueId);
         return queue != null ? queue : open(policy(queueId));
     }
 
@@ -77,12 +77,12 @@ final class QueueLeader {
         return policy;
     }
 
-    private LedQueue open(QueuePolicy policy) {
-        return queues.computeIfAbsent(policy.queueId(), id -> new LedQueue(host, clock, policy, () -> wake(id)));
+    private QueueLeaderState open(QueuePolicy policy) {
+        return queues.computeIfAbsent(policy.queueId(), id -> new QueueLeaderState(host, clock, policy, () -> wake(id)));
     }
 
     CompletableFuture<QueueStats> describe(QueuePolicy policy) {
-        LedQueue queue = queues.get(policy.queueId());
+        QueueLeaderState queue = queues.get(policy.queueId());
         String problem = queue == null ? "" : queue.problem();
         return reporter.describe(policy, queue, diskFull == null ? problem : diskFull.message());
     }
@@ -165,7 +165,7 @@ final class QueueLeader {
         if (isClosed) {
             return;
         }
-        ShareRound next = new ShareRound();
+        QueueRound next = new QueueRound();
         round = next;
         List<Long> ids = List.copyOf(awake);
         awake.clear();
@@ -180,7 +180,7 @@ final class QueueLeader {
         }
     }
 
-    private void decide(ShareRound next, long queueId) {
+    private void decide(QueueRound next, long queueId) {
         boolean isConfirmed = deleted.remove(queueId);
         QueuePolicy policy = host.policy(queueId);
         if (policy != null) {
@@ -191,7 +191,7 @@ final class QueueLeader {
             }
             return;
         }
-        LedQueue queue = queues.remove(queueId);
+        QueueLeaderState queue = queues.remove(queueId);
         if (queue != null) {
             queue.close(host.unknownQueue());
             confirmNanos = 0;
@@ -223,7 +223,7 @@ final class QueueLeader {
         // Raft may be in a later term that it has yet to report.
         if (host.group().status().term() == term) {
             host.group()
-                    .propose(QueuePath.TOKEN, List.of(new ControlProposal(SharePayload.KIND, uncommitted.getFirst())));
+                    .propose(QueuePath.TOKEN, List.of(new ControlProposal(QueuePayload.KIND, uncommitted.getFirst())));
         }
     }
 
@@ -246,7 +246,7 @@ final class QueueLeader {
 
     /** The entry in flight is committed and applied. */
     void onCommitted() {
-        ShareRound committed = round;
+        QueueRound committed = round;
         if (committed == null) {
             return;
         }
@@ -278,14 +278,14 @@ final class QueueLeader {
 
     long sleepNanos() {
         long deadlineNanos = Math.min(proposeNanos, confirmNanos);
-        for (LedQueue queue : queues.values()) {
+        for (QueueLeaderState queue : queues.values()) {
             deadlineNanos = Math.min(deadlineNanos, queue.deadlineNanos());
         }
         return deadlineNanos == QueueClock.NEVER ? Long.MAX_VALUE : Math.max(1, deadlineNanos - clock.nanos());
     }
 
     boolean isWatched() {
-        return queues.values().stream().anyMatch(LedQueue::isWatched);
+        return queues.values().stream().anyMatch(QueueLeaderState::isWatched);
     }
 
     void close() {

@@ -3,7 +3,7 @@ package dev.balsa.broker.queue.leader;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.common.PartitionLeadership;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
@@ -36,7 +36,7 @@ public final class QueuePath implements PartitionQueues {
     }
 
     @Override
-    public CompletableFuture<ShareResult> share(ShareRequest request) {
+    public CompletableFuture<QueueResult> share(QueueRequest request) {
         return consume((led, done) -> led.queue(request.queueId()).share(request, done));
     }
 
@@ -143,7 +143,7 @@ public final class QueuePath implements PartitionQueues {
         if (!isReady) {
             isReady = host.leadership().isLeaderIn(entry.term());
             followMetadata();
-        } else if (entry.kind() != SharePayload.KIND) {
+        } else if (entry.kind() != QueuePayload.KIND) {
             hasLogChanged = true;
         } else if (leader != null) {
             leader.onCommitted();

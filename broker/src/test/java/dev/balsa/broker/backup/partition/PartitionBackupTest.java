@@ -11,10 +11,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.producerstate.SavedQueues;
+import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;

@@ -2,7 +2,7 @@ package dev.balsa.broker.backup.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.proto.internal.v1.PartitionBackup;
@@ -14,11 +14,11 @@ class RestoredLogTest {
     @Test
     void shareEntriesLoseTheirChangesButKeepTheKindThatRetentionIgnores() throws CorruptEntryException {
         var log = new RestoredLog(PartitionBackup.newBuilder().setFirstIndex(7).build(), Configuration.EMPTY);
-        Entry original = EntryFrame.control(SharePayload.KIND, 7, 1, 10, 0, new byte[] {1});
+        Entry original = EntryFrame.control(QueuePayload.KIND, 7, 1, 10, 0, new byte[] {1});
 
         Entry restored = log.entries(original.frame(), 0).getFirst();
 
-        assertEquals(SharePayload.KIND, restored.kind());
+        assertEquals(QueuePayload.KIND, restored.kind());
         assertEquals(0, EntryFrame.payload(restored).remaining());
     }
 }

@@ -29,13 +29,13 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
-import dev.balsa.broker.partition.fetch.RemoteCache;
+import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.partition.producerstate.StoredProducers;
-import dev.balsa.broker.queue.leader.QueueDependencies;
+import dev.balsa.broker.partition.state.StoredPartitionStates;
+import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
@@ -116,7 +116,7 @@ final class SteppedCluster implements ObjectStorage {
         final Replicas replicas;
         final ReplicaLifecycle lifecycle;
         final PartitionCaptures captures;
-        private final StoredProducers producers;
+        private final StoredPartitionStates producers;
         private final NavigableMap<Long, List<Runnable>> tasks = new TreeMap<>();
 
         /** Starts without metadata, as after a crash before its checkpoint. */
@@ -142,7 +142,7 @@ final class SteppedCluster implements ObjectStorage {
                             worker,
                             Assertions::fail,
                             CatchUpThrottle.NONE));
-            producers = new StoredProducers(state, new SnapshotFiles(disk, DATA), Runnable::run, Assertions::fail);
+            producers = new StoredPartitionStates(state, new SnapshotFiles(disk, DATA), Runnable::run, Assertions::fail);
             replicas = new Replicas(
                     host,
                     new PartitionDependencies(
@@ -165,7 +165,7 @@ final class SteppedCluster implements ObjectStorage {
                                     RareBranches.NONE),
                             cleaner(),
                             new UploadQueue(SteppedCluster.this, HeapAccount.fixed(64 << 20)),
-                            QueueDependencies.none(),
+                            QueueFeature.none(),
                             RareBranches.NONE),
                     ReplicaFixture.budgets());
             lifecycle = new ReplicaLifecycle(new LifecycleDependencies(

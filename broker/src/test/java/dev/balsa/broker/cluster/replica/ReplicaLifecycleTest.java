@@ -31,6 +31,9 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.queue.leader.QueueDependencies;
+import dev.balsa.broker.partition.state.StoredPartitionStates;
+import dev.balsa.broker.queue.leader.QueueFeature;
+import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoObjectStorage;
 import dev.balsa.broker.testing.NoReassignment;
@@ -115,7 +118,7 @@ class ReplicaLifecycleTest {
                             Runnable::run,
                             fatal::add,
                             CatchUpThrottle.NONE));
-            StoredProducers producers = new StoredProducers(memory, TestState.snapshots(), Runnable::run, fatal::add);
+            StoredPartitionStates producers = new StoredPartitionStates(memory, TestState.snapshots(), Runnable::run, fatal::add);
             replicas = new Replicas(
                     host,
                     new PartitionDependencies(
@@ -128,7 +131,7 @@ class ReplicaLifecycleTest {
                             new TestRetention().dependencies(new ManualClock()),
                             TestRetention.idleCleaner(),
                             TestRetention.noUploads(),
-                            QueueDependencies.none(),
+                            QueueFeature.none(),
                             RareBranches.NONE),
                     ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.compaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.partition.state.CompactionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.CompactedFile;

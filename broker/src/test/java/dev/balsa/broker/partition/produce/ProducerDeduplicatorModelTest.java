@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.testing.Batches;
-import dev.balsa.broker.testing.MemoryProducerStates;
+import dev.balsa.broker.testing.MemoryPartitionStates;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.error.ErrorReason;
@@ -145,7 +145,7 @@ class ProducerDeduplicatorModelTest {
         int committed = (int) fixture.group.status().commitIndex();
         int stored = random.nextInt(committed + 1);
         int kept = committed + random.nextInt(all.size() - committed + 1);
-        MemoryProducerStates states = fixture.states;
+        MemoryPartitionStates states = fixture.states;
         fixture.group.follow(++term, null);
         ReplicaFixture next = new ReplicaFixture(PartitionSettings.DEFAULT, states, all.subList(0, stored));
         next.group.receive(all.subList(stored, kept));

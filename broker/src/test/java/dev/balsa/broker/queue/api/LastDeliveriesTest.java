@@ -11,7 +11,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.queue.api.LastDeliveries.Claim;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.security.access.Principal;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ class LastDeliveriesTest {
             return response;
         }
 
-        ShareSession.Turn request(ShareAck... acks) {
+        ShareSession.Turn request(QueueAck... acks) {
             var request = new ShareFetchApi.Request(
                     "g",
                     "m",
@@ -89,8 +89,8 @@ class LastDeliveriesTest {
             return turn;
         }
 
-        void acknowledge(ShareAck.Type type) {
-            request(ShareAck.byHolder(0, 0, type));
+        void acknowledge(QueueAck.Type type) {
+            request(QueueAck.byHolder(0, 0, type));
         }
 
         CompletableFuture<Claim> claim() {
@@ -141,7 +141,7 @@ class LastDeliveriesTest {
                 assertTrue(last.isEmpty() || buffered.size() == 1, "a poll mixes records at " + nowMs + " ms");
                 // A slow application outlasts a lease.
                 run(random.nextInt(50) == 0 ? 5_000 : 0);
-                buffered.forEach(from -> from.acknowledge(ShareAck.Type.RELEASE));
+                buffered.forEach(from -> from.acknowledge(QueueAck.Type.RELEASE));
                 buffered.clear();
                 last.clear();
             } else if (remaining[broker.id] == 0 || random.nextInt(10) == 0) {
@@ -171,9 +171,9 @@ class LastDeliveriesTest {
         run(LOCK_MS / 2);
         assertFalse(brokers.get(1).deliver(null));
 
-        brokers.get(1).acknowledge(ShareAck.Type.RENEW);
+        brokers.get(1).acknowledge(QueueAck.Type.RENEW);
         assertTrue(brokers.get(0).deliver(claim(0)));
-        brokers.get(0).acknowledge(ShareAck.Type.RENEW);
+        brokers.get(0).acknowledge(QueueAck.Type.RENEW);
         run(50);
         assertTrue(brokers.get(1).deliver(null));
     }
@@ -195,7 +195,7 @@ class LastDeliveriesTest {
     void seriesOfLastDeliveriesLeavesTimeForTheOtherBrokers() {
         assertTrue(brokers.get(0).deliver(claim(0)));
         run(1_000);
-        brokers.get(0).acknowledge(ShareAck.Type.RELEASE);
+        brokers.get(0).acknowledge(QueueAck.Type.RELEASE);
         assertNull(claim(0));
         assertFalse(brokers.get(1).deliveries.isPaused(MEMBER));
 

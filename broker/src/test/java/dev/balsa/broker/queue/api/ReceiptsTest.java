@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.common.error.ErrorReason;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +33,7 @@ class ReceiptsTest {
 
     @Test
     void forgedReceiptCannotBypassTheAcquisitionId() {
-        assertInvalid(receipts.encode(new Receipts.Receipt(1, 0, 0, ShareAck.BY_HOLDER)));
+        assertInvalid(receipts.encode(new Receipts.Receipt(1, 0, 0, QueueAck.BY_HOLDER)));
     }
 
     private void assertInvalid(String receipt) {

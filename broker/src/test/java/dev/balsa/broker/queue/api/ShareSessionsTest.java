@@ -13,7 +13,7 @@ import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.api.ShareSessions.Connection;
-import dev.balsa.broker.queue.leader.ShareAck;
+import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
@@ -118,7 +118,7 @@ class ShareSessionsTest {
         turn.session().deliver(turn, FIRST, 2, 30_000, 0);
         assertEquals(List.of(5L, 40L, 500L), List.of(waitMs(turn, 0), waitMs(turn, 40), waitMs(turn, 9_000)));
 
-        Result<List<ShareAck>> acks = new Result.Ok<>(List.of(ShareAck.byHolder(0, 1, ShareAck.Type.ACCEPT)));
+        Result<List<QueueAck>> acks = new Result.Ok<>(List.of(QueueAck.byHolder(0, 1, QueueAck.Type.ACCEPT)));
         var accept = new ShareFetchApi.Request("g", "m", 1, List.of(), List.of(), Map.of(FIRST, acks), BOUNDS);
         assertEquals(500, waitMs(sessions.begin(connection, OWNER, accept), 0));
     }

@@ -7,8 +7,8 @@ import static dev.balsa.broker.queue.leader.QueueFixture.receipts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
-import dev.balsa.broker.queue.leader.ShareAck.Type;
-import dev.balsa.broker.queue.leader.ShareResult.Attempt;
+import dev.balsa.broker.queue.leader.QueueAck.Type;
+import dev.balsa.broker.queue.leader.QueueResult.Attempt;
 import dev.balsa.testing.Copy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A record is given up only for its own failures, and a lock lasts as long as its holder was told. */
 class QueueAttemptsTest {
-    private static final ShareRequest.Caller WORKER = new ShareRequest.Caller("", "", true, false, _ -> {});
+    private static final QueueRequest.Caller WORKER = new QueueRequest.Caller("", "", true, false, _ -> {});
     private static final long POISON = 77;
 
     private final QueueFixture queue = new QueueFixture(UNORDERED);
@@ -37,11 +37,11 @@ class QueueAttemptsTest {
 
     @ParameterizedTest
     @CsvSource({"2,false,RECORD_LIMIT", "5,false,WHOLE_BATCHES", "5,true,UNCOMPRESSED", "3,true,WHOLE_BATCHES"})
-    void poisonRecordSparesItsBatch(int limit, boolean crashes, ShareRequest.Mode mode) {
+    void poisonRecordSparesItsBatch(int limit, boolean crashes, QueueRequest.Mode mode) {
         setLimit(limit);
         queue.produce("a".repeat(200));
         int failures = 0;
-        var request = new ShareRequest(QueueFixture.ID, ShareRequest.Caller.of(""), List.of(), 500, 1 << 20, mode);
+        var request = new QueueRequest(QueueFixture.ID, QueueRequest.Caller.of(""), List.of(), 500, 1 << 20, mode);
         for (int poll = 0; poll < 210; poll++) {
             List<Receipt> batch = receipts(queue.await(queue.queues.share(request)));
             boolean fails = offsets(batch).contains(POISON);
@@ -69,7 +69,7 @@ class QueueAttemptsTest {
         }
         queue.advanceMs(LOCK_MS);
         assertEquals("ok", queue.ack(receipts(queue.receive(WORKER, 2)).getFirst(), Type.RETURN));
-        ShareResult alone = queue.receive(WORKER, 2);
+        QueueResult alone = queue.receive(WORKER, 2);
         assertEquals(Attempt.LAST_AFTER_EXPIRY, alone.attempt());
         assertEquals("ok", queue.ack(receipts(alone).getFirst(), Type.START));
         queue.receive(WORKER, 2);

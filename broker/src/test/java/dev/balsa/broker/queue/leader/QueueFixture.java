@@ -48,8 +48,8 @@ final class QueueFixture {
             Copy.of(UNORDERED).with(QueuePolicy::isKeyOrdered, true).build();
 
     record Receipt(long offset, int count, long id) {
-        ShareAck ack(ShareAck.Type type, long delayMs) {
-            return new ShareAck(offset, offset, id, type, delayMs, "cause " + offset);
+        QueueAck ack(QueueAck.Type type, long delayMs) {
+            return new QueueAck(offset, offset, id, type, delayMs, "cause " + offset);
         }
     }
 
@@ -153,35 +153,35 @@ final class QueueFixture {
         return assertInstanceOf(FailureException.class, call.exceptionNow()).failure();
     }
 
-    CompletableFuture<ShareResult> start(String holder, int maxRecords, ShareAck... acks) {
-        return queues.share(new ShareRequest(
+    CompletableFuture<QueueResult> start(String holder, int maxRecords, QueueAck... acks) {
+        return queues.share(new QueueRequest(
                 ID,
-                ShareRequest.Caller.of(holder),
+                QueueRequest.Caller.of(holder),
                 List.of(acks),
                 maxRecords,
                 1 << 20,
-                ShareRequest.Mode.RECORD_LIMIT));
+                QueueRequest.Mode.RECORD_LIMIT));
     }
 
     List<Receipt> receive(int maxRecords) {
         return receipts(await(start("", maxRecords)));
     }
 
-    ShareResult receive(ShareRequest.Caller caller, int maxRecords) {
+    QueueResult receive(QueueRequest.Caller caller, int maxRecords) {
         return receive(ID, caller, maxRecords);
     }
 
-    ShareResult receive(long queueId, ShareRequest.Caller caller, int maxRecords) {
+    QueueResult receive(long queueId, QueueRequest.Caller caller, int maxRecords) {
         return await(queues.share(
-                new ShareRequest(queueId, caller, List.of(), maxRecords, 8 << 20, ShareRequest.Mode.RECORD_LIMIT)));
+                new QueueRequest(queueId, caller, List.of(), maxRecords, 8 << 20, QueueRequest.Mode.RECORD_LIMIT)));
     }
 
     /** Returns "ok", or the state that makes the receipt stale. */
-    String ack(Receipt receipt, ShareAck.Type type) {
-        return ack("", receipt.ack(type, ShareAck.BACKOFF));
+    String ack(Receipt receipt, QueueAck.Type type) {
+        return ack("", receipt.ack(type, QueueAck.BACKOFF));
     }
 
-    String ack(String holder, ShareAck ack) {
+    String ack(String holder, QueueAck ack) {
         Failure failure = await(start(holder, 0, ack)).ackFailures().get(0);
         return failure == null
                 ? "ok"
@@ -193,7 +193,7 @@ final class QueueFixture {
     }
 
     /** Also checks that the batches hold exactly the acquired records. */
-    static List<Receipt> receipts(ShareResult result) {
+    static List<Receipt> receipts(QueueResult result) {
         List<Receipt> receipts = result.acquired().stream()
                 .flatMap(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset())
                         .mapToObj(offset -> new Receipt(offset, range.deliveryCount(), range.acquisitionId())))

@@ -6,10 +6,10 @@ import static dev.balsa.broker.queue.leader.QueueFixture.ORDERED;
 import static dev.balsa.broker.queue.leader.QueueFixture.UNORDERED;
 import static dev.balsa.broker.queue.leader.QueueFixture.offsets;
 import static dev.balsa.broker.queue.leader.QueueFixture.receipts;
-import static dev.balsa.broker.queue.leader.ShareAck.Type.ACCEPT;
-import static dev.balsa.broker.queue.leader.ShareAck.Type.REJECT;
-import static dev.balsa.broker.queue.leader.ShareAck.Type.RELEASE;
-import static dev.balsa.broker.queue.leader.ShareAck.Type.RENEW;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.ACCEPT;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.REJECT;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.RELEASE;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.RENEW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -20,7 +20,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.compression.Decompressor;
@@ -120,7 +120,7 @@ class QueueLeaderTest {
         queue.produce("abcd");
         queue.await(queue.start("one", 2));
         queue.await(queue.start("two", 2));
-        assertEquals("redelivered", queue.ack("one", ShareAck.byHolder(0, 2, ACCEPT)));
+        assertEquals("redelivered", queue.ack("one", QueueAck.byHolder(0, 2, ACCEPT)));
         var pending = queue.start("one", 2);
         queue.await(queue.queues.releaseHolder(ID, "one", true));
         assertEquals(List.of(), pending.resultNow().acquired());
@@ -145,12 +145,12 @@ class QueueLeaderTest {
     void modesLimitRecordsAndBytes() throws InvalidBatchException {
         queue.produce("abcd", CompressionType.GZIP);
         queue.produce("abcd", CompressionType.GZIP);
-        ShareResult whole = queue.await(queue.queues.share(
-                new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.WHOLE_BATCHES)));
+        QueueResult whole = queue.await(queue.queues.share(
+                new QueueRequest(ID, QueueRequest.Caller.of(""), List.of(), 1, 1, QueueRequest.Mode.WHOLE_BATCHES)));
         assertEquals(4, receipts(whole).size());
         assertTrue(RecordBatch.of(whole.batches().getFirst()).isCompressed());
-        ShareResult cut = queue.await(queue.queues.share(
-                new ShareRequest(ID, ShareRequest.Caller.of(""), List.of(), 9, 200, ShareRequest.Mode.UNCOMPRESSED)));
+        QueueResult cut = queue.await(queue.queues.share(
+                new QueueRequest(ID, QueueRequest.Caller.of(""), List.of(), 9, 200, QueueRequest.Mode.UNCOMPRESSED)));
         assertEquals(List.of(4L, 5L), offsets(receipts(cut)));
         assertFalse(RecordBatch.of(cut.batches().getFirst()).isCompressed());
     }
@@ -195,11 +195,11 @@ class QueueLeaderTest {
                     0,
                     queue.receive(6_000).reversed().stream()
                             .map(receipt -> receipt.ack(ACCEPT, 0))
-                            .toArray(ShareAck[]::new)));
+                            .toArray(QueueAck[]::new)));
         }
         assertEquals(12_000, queue.stats().accepted());
         assertTrue(replica.group.entries().stream()
-                .allMatch(entry -> entry.kind() != SharePayload.KIND || entry.sizeBytes() < 16 << 10));
+                .allMatch(entry -> entry.kind() != QueuePayload.KIND || entry.sizeBytes() < 16 << 10));
     }
 
     @Test
@@ -443,8 +443,8 @@ class QueueLeaderTest {
         queue.produce("a".repeat(1_500));
         QueueMemory memory = replica.queueMemory;
         for (QueuePolicy policy : replica.queues) {
-            ShareRequest request = new ShareRequest(
-                    policy.queueId(), ShareRequest.Caller.of(""), List.of(), 1, 1, ShareRequest.Mode.RECORD_LIMIT);
+            QueueRequest request = new QueueRequest(
+                    policy.queueId(), QueueRequest.Caller.of(""), List.of(), 1, 1, QueueRequest.Mode.RECORD_LIMIT);
             if (queue.await(queue.queues.share(request)).acquired().isEmpty()) {
                 queue.advanceMs(1_000);
                 assertEquals(
@@ -463,7 +463,7 @@ class QueueLeaderTest {
         QueueMemory.Budget budget = replica.queueMemory.records;
         long freeBytes = budget.freeBytes();
         queue.produce("a".repeat(1_000));
-        queue.ack(queue.receive(1).getFirst(), ShareAck.Type.REJECT);
+        queue.ack(queue.receive(1).getFirst(), QueueAck.Type.REJECT);
         replica.group.follow(2, 2);
         queue.settle();
 

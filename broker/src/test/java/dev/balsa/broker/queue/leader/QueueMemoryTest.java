@@ -67,13 +67,13 @@ class QueueMemoryTest {
         List<QueuePolicy> waiting = new ArrayList<>(queue.replica.queues);
         for (int turn = 0; turn < 16; turn++) {
             var calls = waiting.stream()
-                    .map(policy -> queue.queues.share(new ShareRequest(
+                    .map(policy -> queue.queues.share(new QueueRequest(
                             policy.queueId(),
-                            ShareRequest.Caller.of(""),
+                            QueueRequest.Caller.of(""),
                             List.of(),
                             1,
                             1,
-                            ShareRequest.Mode.UNCOMPRESSED)))
+                            QueueRequest.Mode.UNCOMPRESSED)))
                     .toList()
                     .iterator();
             waiting.removeIf(_ -> !queue.await(calls.next()).acquired().isEmpty());
@@ -91,7 +91,7 @@ class QueueMemoryTest {
     void lastingShortageIsReportedAndSparesSmallBatches(CompressionType type) throws IOException {
         memory.largeRecords.add(1L << 30);
         queue.produce("a", type);
-        assertEquals("ok", queue.ack(queue.receive(1).getFirst(), ShareAck.Type.ACCEPT));
+        assertEquals("ok", queue.ack(queue.receive(1).getFirst(), QueueAck.Type.ACCEPT));
         produce(type, 3);
         for (int i = 0; i < 5; i++) {
             assertEquals(List.of(), queue.receive(1));

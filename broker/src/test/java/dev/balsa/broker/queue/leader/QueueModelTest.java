@@ -3,12 +3,12 @@ package dev.balsa.broker.queue.leader;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
-import dev.balsa.broker.queue.leader.ShareResult.Attempt;
+import dev.balsa.broker.queue.leader.QueueResult.Attempt;
 import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.QueueStates;
 import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordStatus;
-import dev.balsa.broker.queue.state.SharePayload;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -152,8 +152,8 @@ class QueueModelTest {
                     .limit(maxRecords)
                     .toList();
             boolean isConcurrent = random.nextBoolean();
-            ShareResult result =
-                    queue.receive(new ShareRequest.Caller("", "", isConcurrent, false, _ -> {}), maxRecords);
+            QueueResult result =
+                    queue.receive(new QueueRequest.Caller("", "", isConcurrent, false, _ -> {}), maxRecords);
             List<Receipt> received = QueueFixture.receipts(result);
             // A response may end where a read becomes necessary.
             assertEquals(
@@ -181,7 +181,7 @@ class QueueModelTest {
                 return;
             }
             Receipt receipt = receipts.remove(random.nextInt(receipts.size()));
-            ShareAck.Type type = ShareAck.Type.values()[random.nextInt(ShareAck.Type.values().length)];
+            QueueAck.Type type = QueueAck.Type.values()[random.nextInt(QueueAck.Type.values().length)];
             Item item = items.getOrDefault(receipt.offset(), new Item());
             boolean holds = item.acquisitionId == receipt.id()
                     && item.count == receipt.count()
@@ -204,7 +204,7 @@ class QueueModelTest {
                     }
                     case REJECT -> item.enter(RecordStatus.DEAD_LETTERING, 0);
                     case RENEW, START -> {
-                        item.isProvisional &= type == ShareAck.Type.RENEW;
+                        item.isProvisional &= type == QueueAck.Type.RENEW;
                         item.leftMs = item.timerMs;
                         receipts.add(receipt);
                     }
@@ -228,8 +228,8 @@ class QueueModelTest {
                     "",
                     3,
                     receipts.stream()
-                            .map(receipt -> receipt.ack(ShareAck.Type.ACCEPT, 0))
-                            .toArray(ShareAck[]::new));
+                            .map(receipt -> receipt.ack(QueueAck.Type.ACCEPT, 0))
+                            .toArray(QueueAck[]::new));
             queue.replica.group.run();
             queue.attempts.clear();
             queue.failOver();
@@ -260,7 +260,7 @@ class QueueModelTest {
             QueueStates steady = new QueueStates();
             QueueStates restarted = new QueueStates();
             for (Entry entry : queue.replica.group.entries()) {
-                if (entry.kind() == SharePayload.KIND) {
+                if (entry.kind() == QueuePayload.KIND) {
                     steady.apply(EntryFrame.sharedPayload(entry));
                     restarted.apply(EntryFrame.sharedPayload(entry));
                     restarted = QueueStates.of(restarted.takeChanges());

@@ -36,15 +36,15 @@ class StateSharesTest {
     }
 
     private List<Receipt> receive(long id, String principal, int maxRecords) {
-        return receipts(queue.receive(id, new ShareRequest.Caller("", principal, false, false, _ -> {}), maxRecords));
+        return receipts(queue.receive(id, new QueueRequest.Caller("", principal, false, false, _ -> {}), maxRecords));
     }
 
     /** Different delays make a range of each record. */
     private void postpone(long id, List<Receipt> receipts) {
-        List<ShareAck> acks = receipts.stream()
-                .map(receipt -> receipt.ack(ShareAck.Type.RELEASE, HOUR_MS + receipt.offset()))
+        List<QueueAck> acks = receipts.stream()
+                .map(receipt -> receipt.ack(QueueAck.Type.RELEASE, HOUR_MS + receipt.offset()))
                 .toList();
-        queue.await(queue.queues.share(ShareRequest.acknowledge(id, ShareRequest.Caller.of(""), acks)));
+        queue.await(queue.queues.share(QueueRequest.acknowledge(id, QueueRequest.Caller.of(""), acks)));
     }
 
     @Test
@@ -146,11 +146,11 @@ class StateSharesTest {
     void lockFromBeforeTheOrderHoldsItsKeyEvenIfThatCannotBeRead() {
         queue.produce("a" + "b".repeat(100) + "a");
         List<Receipt> held = queue.receive(102);
-        held.subList(0, 101).forEach(receipt -> queue.ack(receipt, ShareAck.Type.RETURN));
+        held.subList(0, 101).forEach(receipt -> queue.ack(receipt, QueueAck.Type.RETURN));
         memory.state.add(FREE_BYTES);
         queue.configure(ORDERED);
         assertEquals(List.of(), queue.receive(10));
-        queue.ack(held.getLast(), ShareAck.Type.ACCEPT);
+        queue.ack(held.getLast(), QueueAck.Type.ACCEPT);
         assertEquals(List.of(0L), offsets(queue.receive(1)));
     }
 }

@@ -1,0 +1,139 @@
+package dev.balsa.broker.partition.state;
+
+import dev.balsa.broker.queue.state.SavedQueues;
+import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.runtime.GroupSnapshots;
+import dev.balsa.raft.runtime.SnapshotReader;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Transfers producer state with InstallSnapshot, since the follower cannot derive it from deleted entries. The state
+ * may be newer than the snapshot index: the follower skips the committed entries in between when it receives them. The
+ * leader therefore needs no historical state per log start.
+ */
+public final class PartitionSnapshots implements GroupSnapshots {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionSnapshots.class);
+
+    /** The compacted prefix, which is part of the snapshot but travels separately. Event loop only. */
+    public interface Prefix {
+        /**
+         * Brings the state up to date with the prefix.
+         *
+         * @throws IOException if the snapshot cannot be sent at present
+         */
+        void prepareToSend(SnapshotMetadata snapshot) throws IOException;
+
+        /** As {@link GroupSnapshots#fetchFiles}, for a prefix up to this offset. */
+        boolean fetch(long offset, Runnable whenDurable);
+    }
+
+    private final RaftGroupId group;
+    private final Prefix prefix;
+    private final CommittedProducers producers;
+    private final PartitionStateStore store;
+    private final PartitionStateSaver saver;
+    private volatile PartitionStateStore.@Nullable Saved installed;
+
+    /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
+    private volatile long stagedPrefixOffset;
+
+    public PartitionSnapshots(
+            RaftGroupId group,
+            CommittedProducers producers,
+            PartitionStateStore store,
+            PartitionStateSaver saver,
+            Prefix prefix) {
+        this.saver = saver;
+        this.prefix = prefix;
+        this.group = group;
+        this.producers = producers;
+        this.store = store;
+    }
+
+    @Override
+    public boolean isAtLogStart() {
+        return true;
+    }
+
+    @Override
+    public SnapshotReader open(SnapshotMetadata at) throws IOException {
+        long appliedIndex = producers.appliedIndex();
+        if (appliedIndex < at.id().index()) {
+            throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
+        }
+        prefix.prepareToSend(at);
+        return store.openSnapshot(group, producers.snapshot());
+    }
+
+    @Override
+    public void stage(SnapshotChunk chunk) throws IOException {
+        store.stage(group, chunk);
+        if (chunk.isLast()) {
+            PartitionStateStore.Saved staged =
+                    store.staged(group, chunk.metadata().id());
+            stagedPrefixOffset = staged == null || !staged.compaction().isCompacted()
+                    ? 0
+                    : Math.max(
+                            AppendState.after(chunk.metadata()).nextOffset(),
+                            staged.compaction().compactedOffset());
+        }
+    }
+
+    @Override
+    public boolean fetchFiles(Runnable whenDurable) {
+        return prefix.fetch(stagedPrefixOffset, whenDurable);
+    }
+
+    @Override
+    public boolean isTransient(IOException failure) {
+        return DiskFull.isCauseOf(failure);
+    }
+
+    @Override
+    public void install(SnapshotMetadata snapshot) throws IOException {
+        saver.onInstallStarted();
+        PartitionStateStore.Saved staged = store.staged(group, snapshot.id());
+        PartitionStateStore.Saved state = staged == null ? store.load(group) : staged;
+        boolean isTooOld = state.appliedIndex() < snapshot.id().index();
+        if (isTooOld && staged != null) {
+            throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
+                    + ", but the log starts " + snapshot);
+        }
+        if (isTooOld) {
+            // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
+            LOG.warn(
+                    "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
+                            + " Producers without a batch after index {} are treated as expired, and the counters of queues restart",
+                    group,
+                    snapshot.id().index());
+            AppendState start = AppendState.after(snapshot);
+            RemoteSegments remote = RemoteSegments.lost(start.logStartOffset(), start.nextOffset());
+            state = new PartitionStateStore.Saved(snapshot.id().index(), List.of())
+                    .withRemote(remote)
+                    .withQueues(new SavedQueues(List.of(), remote.lostOffset()));
+            store.replace(group, state);
+        } else if (staged != null) {
+            state = store.install(group, snapshot.id());
+        }
+        installed = state;
+    }
+
+    /** Returns and clears the last installed state. Called on the event loop after the log is reset. */
+    public PartitionStateStore.Saved takeInstalled() {
+        PartitionStateStore.Saved state = installed;
+        if (state == null) {
+            throw new IllegalStateException("the log of " + group + " was reset without a producer snapshot");
+        }
+        installed = null;
+        return state;
+    }
+}

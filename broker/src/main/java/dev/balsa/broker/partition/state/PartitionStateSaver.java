@@ -1,0 +1,240 @@
+package dev.balsa.broker.partition.state;
+
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.raft.RaftGroupId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves one partition's producer state between the heap and the store: saves it periodically, with at most one write in
+ * flight, evicts rows when the broker's budget is exceeded, and removes expired rows. Event loop only, unless noted.
+ */
+public final class PartitionStateSaver {
+    private final RaftGroupId group;
+    private final CommittedProducers producers;
+    private final PartitionStateStore store;
+    private final ProducerBudget budget;
+    private final ProducerBudget.Share share;
+    private final Executor loop;
+    private long savedIndex;
+    private boolean hasTicked;
+    private long tickNanos;
+    private long savedNanos;
+    private volatile boolean saving;
+    private boolean isSaveDue;
+    private boolean isHalted;
+    private long replacedIndex;
+    private volatile long oldestMs;
+    private volatile boolean isInstalling;
+
+    public PartitionStateSaver(
+            RaftGroupId group,
+            CommittedProducers producers,
+            PartitionStateStore store,
+            ProducerBudget budget,
+            Executor loop) {
+        this.group = group;
+        this.producers = producers;
+        this.store = store;
+        this.budget = budget;
+        this.share = budget.new Share();
+        this.loop = loop;
+        this.savedIndex = producers.appliedIndex();
+        evict();
+    }
+
+    /** Suspends saves until {@link #onSnapshotInstalled}, since they would land on the snapshot's rows. Thread-safe. */
+    public void onInstallStarted() {
+        isInstalling = true;
+    }
+
+    /** The installed state is already stored. */
+    public void onSnapshotInstalled() {
+        isInstalling = false;
+        savedIndex = producers.appliedIndex();
+        evict();
+    }
+
+    /** Releases the replica's share of the budget. */
+    public void onHalt() {
+        isHalted = true;
+        publish();
+    }
+
+    public boolean hasUnsavedChanges() {
+        return producers.appliedIndex() != savedIndex || producers.hasChanges();
+    }
+
+    /** Thread-safe. */
+    public boolean isSaving() {
+        return saving;
+    }
+
+    /**
+     * Durably replaces the state with an older one. No save may be in flight.
+     *
+     * @param removedKeys the rows to delete if the state has evicted rows; otherwise all other rows are deleted
+     * @param restore replaces the state in the heap
+     */
+    public CompletableFuture<Void> replace(
+            PartitionStateStore.Saved state, List<Long> removedKeys, Consumer<PartitionStateStore.Saved> restore) {
+        CompletableFuture<Void> durable = new CompletableFuture<>();
+        saving = true;
+        replacedIndex = producers.appliedIndex();
+        savedIndex = state.appliedIndex();
+        restore.accept(state);
+        // Until the write is complete, the store has the rows that these replace.
+        producers.rows().markUnsaved(removedKeys);
+        store.replaceLater(
+                group,
+                state,
+                removedKeys,
+                () -> loop.execute(() -> {
+                    saving = false;
+                    replacedIndex = 0;
+                    publish();
+                    durable.complete(null);
+                }));
+        return durable;
+    }
+
+    /** Returns the keys of the evicted rows that entries after this index have written. Reads all rows, and blocks. */
+    List<Long> evictedKeysAfter(long index) throws IOException {
+        List<Long> keys = new ArrayList<>();
+        List<ProducerRow> page = producers.rows().hasEvicted() ? store.rows(group, null) : List.of();
+        for (; !page.isEmpty(); page = store.rows(group, page.getLast())) {
+            page.stream().filter(row -> row.index() > index).forEach(row -> keys.add(row.key()));
+        }
+        return keys;
+    }
+
+    /** The applied index of the state that is being {@link #replace replaced}, which a crash brings back; else 0. */
+    public long replacedIndex() {
+        return replacedIndex;
+    }
+
+    public void onApplied(PartitionSettings settings) {
+        if (producers.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
+            save();
+        }
+        trim();
+    }
+
+    public void tick(long nowNanos, PartitionSettings settings) {
+        tickNanos = nowNanos;
+        if (!hasTicked) {
+            // Delay the first save, or thousands of partitions would all write right after startup.
+            hasTicked = true;
+            savedNanos = nowNanos;
+        }
+        if (nowNanos - savedNanos >= settings.saveEveryNanos()) {
+            save();
+        }
+    }
+
+    /** Saves any changes, unless a save is in flight. */
+    public void save() {
+        if (saving || isInstalling || producers.rows().hasFailed() || !hasUnsavedChanges()) {
+            return;
+        }
+        saving = true;
+        isSaveDue = false;
+        savedNanos = tickNanos;
+        savedIndex = producers.appliedIndex();
+        store.save(group, producers.takeChange(), () -> loop.execute(this::onSaved));
+    }
+
+    private void onSaved() {
+        saving = false;
+        producers.rows().onSaved();
+        trim();
+    }
+
+    /** Evicts what exceeds the replica's share, and saves the rows that cannot be evicted yet. */
+    private void trim() {
+        evict();
+        if (!isHalted && (isSaveDue || (share.isOverShare() && producers.rows().hasChanges()))) {
+            save();
+        }
+    }
+
+    private void evict() {
+        publish();
+        if (share.isOverShare()) {
+            producers.rows().evict(budget.allowedBytes());
+            publish();
+        }
+    }
+
+    private void publish() {
+        share.set(
+                isHalted ? 0 : producers.residentBytes(),
+                isHalted ? 0 : producers.rows().count());
+        oldestMs = isHalted ? Long.MAX_VALUE : producers.rows().oldestMs();
+    }
+
+    /** Makes an idle replica give up the heap that exceeds its share. Thread-safe. */
+    void trimSoon() {
+        if (share.isOverShare()) {
+            loop.execute(this::trim);
+        }
+    }
+
+    /** Whether any row may have been written before this time. Thread-safe. */
+    boolean mayHaveRowsBefore(long timeMs) {
+        return oldestMs < timeMs;
+    }
+
+    /**
+     * Removes the rows that were last written before {@code cutoffMs}, one page at a time. Thread-safe.
+     *
+     * @param reader runs the reads of evicted rows
+     */
+    CompletableFuture<Void> expire(long cutoffMs, Executor reader) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        loop.execute(() -> {
+            producers.rows().resetOldest();
+            remove(producers.rows().resident(), cutoffMs);
+            if (producers.rows().hasEvicted()) {
+                reader.execute(() -> expireAfter(null, cutoffMs, reader, done));
+            } else {
+                done.complete(null);
+            }
+        });
+        return done;
+    }
+
+    private void expireAfter(@Nullable ProducerRow last, long cutoffMs, Executor reader, CompletableFuture<Void> done) {
+        List<ProducerRow> page;
+        try {
+            page = store.rows(group, last);
+        } catch (IOException e) {
+            loop.execute(() -> producers.rows().noteRetained(Long.MIN_VALUE));
+            done.completeExceptionally(e);
+            return;
+        }
+        loop.execute(() -> {
+            remove(page, cutoffMs);
+            if (page.isEmpty() || isHalted) {
+                done.complete(null);
+            } else {
+                reader.execute(() -> expireAfter(page.getLast(), cutoffMs, reader, done));
+            }
+        });
+    }
+
+    private void remove(List<ProducerRow> candidates, long cutoffMs) {
+        if (!isHalted) {
+            long before = producers.rows().count();
+            producers.expire(candidates, cutoffMs);
+            // A quiescent replica has no tick that would save the removals.
+            isSaveDue |= producers.rows().count() != before;
+            trim();
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.balsa.broker.partition.state;
+
+/** Producer state of one partition, as a row of the state store. A producer has at most one row of each type. */
+public sealed interface ProducerRow permits ProducerState, TransactionState {
+    long producerId();
+
+    /** The Raft index of the entry that last changed the row. */
+    long index();
+
+    /** The append time of that entry. */
+    long appendTimeMs();
+
+    byte[] encode();
+
+    /** An estimate of the heap that the row and its map entry take. */
+    int sizeBytes();
+
+    /** Distinguishes the row from all others of the partition. Negative for a {@link TransactionState}. */
+    default long key() {
+        return this instanceof TransactionState ? transactionKey(producerId()) : producerId();
+    }
+
+    /** Maps a producer id to the key of its transactions, and back. */
+    static long transactionKey(long producerId) {
+        return ~producerId;
+    }
+}
