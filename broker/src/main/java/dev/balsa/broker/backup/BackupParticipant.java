@@ -175,7 +175,7 @@ public final class BackupParticipant implements AutoCloseable {
     private CompletableFuture<CutResult> check(RaftGroupId group, long deadlineNanos) {
         PartitionReplica replica = sources.replicas.find(group);
         if (replica != null) {
-            return replica.hasQueueState(deadlineNanos)
+            return PartitionCaptures.hasQueueState(replica, deadlineNanos)
                     .thenApply(hasQueues ->
                             CutResult.newBuilder().setHasQueues(hasQueues).build());
         }
@@ -225,7 +225,7 @@ public final class BackupParticipant implements AutoCloseable {
             PartitionReplica replica = sources.replicas.find(group);
             return replica == null
                     ? noReplica()
-                    : replica.captureQueues(deadlineNanos).thenApply(states -> {
+                    : PartitionCaptures.captureQueues(replica, deadlineNanos).thenApply(states -> {
                         // A delayed duplicate may run after other partitions have been captured.
                         queues.putIfAbsent(group, states);
                         return DONE;

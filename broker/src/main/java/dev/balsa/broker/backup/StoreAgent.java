@@ -13,6 +13,7 @@ import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.tiering.RemoteListing;
+import dev.balsa.broker.tiering.ReplicaTiering;
 import dev.balsa.broker.tiering.SegmentUploader;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
@@ -53,8 +54,9 @@ public record StoreAgent(
 
     public CompletableFuture<ListRemoteSegmentsResponse> listSegments(RaftGroupId group, long fromOffset) {
         PartitionReplica replica = replicas.find(group);
-        CompletableFuture<Optional<RemoteListing>> listing =
-                replica == null ? CompletableFuture.completedFuture(Optional.empty()) : replica.listRemoteSegments();
+        CompletableFuture<Optional<RemoteListing>> listing = replica == null
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : ReplicaTiering.of(replica).listing();
         var _ = thread.delay(TIMEOUT_MS).thenRun(() -> listing.complete(Optional.empty()));
         return listing.thenCompose(known -> known.isPresent()
                 ? CompletableFuture.completedFuture(page(known.get(), fromOffset))
@@ -99,7 +101,7 @@ public record StoreAgent(
             return CompletableFuture.completedFuture(false);
         }
         if (request.hasReplacedEndOffset()) {
-            replica.replaceRemoteSegment(request.getReplacedEndOffset());
+            ReplicaTiering.of(replica).replace(request.getReplacedEndOffset());
             return CompletableFuture.completedFuture(false);
         }
         return onStore(ObjectStorage.Pool.BACKUP, store -> {

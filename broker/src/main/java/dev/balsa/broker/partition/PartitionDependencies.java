@@ -5,28 +5,27 @@ import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.state.PartitionStateStore;
-import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
-import dev.balsa.broker.tiering.UploadQueue;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
 import java.util.function.Function;
 
 /**
  * Dependencies of partition replicas.
  *
  * @param coldReads runs blocking segment reads
+ * @param features each adds a section to the state and a component to every replica
  */
 public record PartitionDependencies(
         MonotonicClock clock,
-        PartitionStateStore producerStates,
+        PartitionStateStore states,
         LeadershipListener leadership,
         ReadPools coldReads,
         Function<RaftGroupId, TargetAssignment> targetAssignments,
         Function<RaftGroupId, ProducePolicy> producePolicies,
         RetentionDependencies retention,
         LogCleaner cleaner,
-        UploadQueue uploads,
-        QueueFeature queues,
+        List<PartitionFeature> features,
         RareBranches branches) {}

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.backup.partition.PartitionCapture;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -11,7 +10,6 @@ import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.common.TieringStatus;
-import dev.balsa.broker.partition.compaction.CompactionTrigger;
 import dev.balsa.broker.partition.compaction.ReplicaCompaction;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -19,6 +17,7 @@ import dev.balsa.broker.partition.fetch.LogBoundary;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.RemoteRecords;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
@@ -28,27 +27,15 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.produce.WriteQueue;
-import dev.balsa.broker.partition.state.CommittedProducers;
-import dev.balsa.broker.partition.state.OpenTransaction;
-import dev.balsa.broker.partition.state.ProducerListing;
-import dev.balsa.broker.partition.state.PartitionSnapshots;
-import dev.balsa.broker.partition.state.PartitionStateSaver;
-import dev.balsa.broker.partition.state.PartitionStateStore;
-import dev.balsa.broker.tiering.RemoteSegments;
-import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
-import dev.balsa.broker.queue.leader.LostQueueState;
-import dev.balsa.broker.queue.leader.PartitionQueues;
-import dev.balsa.broker.queue.leader.QueueHost;
-import dev.balsa.broker.queue.leader.QueuePath;
-import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
+import dev.balsa.broker.partition.state.OpenTransaction;
+import dev.balsa.broker.partition.state.PartitionSnapshots;
+import dev.balsa.broker.partition.state.PartitionState;
+import dev.balsa.broker.partition.state.PartitionStateSaver;
+import dev.balsa.broker.partition.state.ProducerListing;
+import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.replication.retention.DerivedState;
-import dev.balsa.broker.replication.retention.LogRetention;
-import dev.balsa.broker.replication.retention.SegmentPin;
-import dev.balsa.broker.tiering.RemoteListing;
-import dev.balsa.broker.tiering.ReplicaTiering;
-import dev.balsa.broker.tiering.TieredReplica;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
@@ -72,17 +59,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * One replica of a partition. Dispatches Raft events to the produce and read paths so that a producer can read its
- * records as soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the group's
- * event loop.
+ * One replica of a partition. Applies committed entries to the {@link PartitionState}, and passes Raft's events to the
+ * produce and read paths and then to its {@linkplain ReplicaComponent components}. A producer can read its records as
+ * soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the group's event loop.
  */
 public final class PartitionReplica implements TransactionParticipant {
     private final RaftGroup group;
@@ -91,27 +77,25 @@ public final class PartitionReplica implements TransactionParticipant {
     private final PartitionDependencies dependencies;
     private final ReplicaId self;
     private final PartitionLeadership leadership;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final AbortedMemory.Share abortedMemory;
     private final Set<RaftGroupId> withOpenTransactions;
     private final ProducePath produces;
     private final ReadPath reads;
     private final PartitionStateSaver saver;
-    private final ReassignmentDriver reassignment;
     private final ControlPath control;
-    private final QueuePath queues;
-    private final LostQueueState lostQueues;
     private final RecordDeletion deletion;
-    private final LogRetention retention;
-    private final SegmentPin pin;
-    private final ReplicaTiering tiering;
-    private final ReplicaCompaction compaction;
+    private final ReplicaContext context;
+    private final List<ReplicaComponent> components;
+    private final RemoteRecords remote;
     private final PartitionSnapshots snapshots;
     private final ReplicaRecovery recovery;
     private final Listener listener = new Listener();
 
     private final PartitionSettings settings;
     private boolean hasOpenTransactions;
+    private boolean yieldsLeadership;
+    private NextTick componentsTick = NextTick.NOW;
     private volatile boolean isMember;
     private volatile long appliedIndex;
 
@@ -122,7 +106,7 @@ public final class PartitionReplica implements TransactionParticipant {
             PartitionLog log,
             PartitionSettings settings,
             PartitionDependencies dependencies,
-            PartitionStateStore.Saved saved,
+            PartitionState state,
             PartitionBudgets budgets,
             Set<RaftGroupId> withOpenTransactions) {
         GroupDescriptor descriptor = log.descriptor();
@@ -134,19 +118,16 @@ public final class PartitionReplica implements TransactionParticipant {
         this.isMember = group.status().configuration().isMember(self);
         this.settings = settings;
         this.leadership = new PartitionLeadership(partition);
-        this.producers = new CommittedProducers(
-                settings.producerExpiryMs(),
-                saved,
-                key -> dependencies.producerStates().find(group.id(), key));
-        this.appliedIndex = saved.appliedIndex();
+        this.state = state;
+        this.appliedIndex = state.appliedIndex();
         this.abortedMemory = budgets.aborted().new Share();
         this.withOpenTransactions = withOpenTransactions;
         this.reads = new ReadPath(
-                group, log, partition, leadership, producers, settings, dependencies.clock(), dependencies.coldReads());
+                group, log, partition, leadership, state, settings, dependencies.clock(), dependencies.coldReads());
         this.produces = new ProducePath(
                 group,
                 leadership,
-                producers,
+                state,
                 settings,
                 dependencies.clock(),
                 reads::startOffset,
@@ -156,75 +137,54 @@ public final class PartitionReplica implements TransactionParticipant {
                 budgets,
                 abortedMemory,
                 dependencies.branches());
-        this.saver = new PartitionStateSaver(
-                group.id(), producers, dependencies.producerStates(), budgets.producers(), group::execute);
-        this.reassignment =
-                new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
+        this.saver =
+                new PartitionStateSaver(group.id(), state, dependencies.states(), budgets.producers(), group::execute);
         this.control = new ControlPath(group, leadership);
-        QueueHost queueHost = new QueueHost(
-                group,
-                descriptor.topicId(),
-                partition,
-                leadership,
-                reads,
-                producers::hasQueues,
-                producers::queues,
-                dependencies.clock(),
-                dependencies.coldReads().general(),
-                dependencies.retention(),
-                dependencies.queues(),
-                dependencies.branches());
-        this.lostQueues = new LostQueueState(queueHost, producers, log);
-        this.queues = new QueuePath(queueHost, lostQueues);
         this.deletion = new RecordDeletion(reads, control);
-        this.tiering = new ReplicaTiering(
-                new TieredReplica(
-                        group,
-                        log,
-                        producers,
-                        control,
-                        reads::startOffset,
-                        reads::startsLate,
-                        dependencies.retention(),
-                        dependencies.uploads(),
-                        dependencies.clock()),
-                new StoredState());
-        CompactionTrigger trigger = new CompactionTrigger(group, log, producers);
-        this.retention = new LogRetention(
+        this.context = new ReplicaContext(
+                group, log, partition, leadership, state, reads, control, new SnapshotFile(), dependencies);
+        List<ReplicaComponent> ofFeatures = dependencies.features().stream()
+                .map(feature -> feature.newComponent(context))
+                .toList();
+        this.remote = ofFeatures.stream()
+                .flatMap(component -> component.remoteRecords().stream())
+                .findFirst()
+                .orElse(RemoteRecords.NONE);
+        reads.readRemoteFrom(remote);
+        var compaction = new ReplicaCompaction(
                 group,
                 log,
-                control,
-                dependencies.retention(),
-                (policy, hasExcessQueueState, time) -> tiering.allowsCompaction()
-                        ? trigger.plan(policy, hasExcessQueueState, time)
-                        : LogRetention.Compaction.Plan.NOTHING,
-                tiering);
-        this.compaction = new ReplicaCompaction(
-                group,
-                log,
-                producers,
+                state,
                 dependencies.cleaner(),
                 dependencies.retention().policies().apply(group.id()));
-        this.pin = new SegmentPin(
-                group, log, new StoredState(), dependencies.retention().settings());
-        this.snapshots = new PartitionSnapshots(group.id(), producers, dependencies.producerStates(), saver, compaction);
-        this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
+        this.components = Stream.concat(
+                        Stream.of(new ReplicaHousekeeping(context, compaction, remote)), ofFeatures.stream())
+                .toList();
+        this.snapshots = new PartitionSnapshots(group.id(), state, dependencies.states(), saver, compaction);
+        this.recovery = new ReplicaRecovery(group, log, state, saver, older -> {
             compaction.abandonFetch();
-            produces.onSnapshotInstalled(state);
-            tiering.onStateReplaced();
+            restore(older);
+            components.forEach(ReplicaComponent::onStateReplaced);
             publish();
         });
+        updateYielding();
     }
 
-    public PartitionQueues queues() {
-        return queues;
+    /** Returns the component that a feature has added. */
+    public <T> T component(Class<T> type) {
+        for (ReplicaComponent component : components) {
+            if (type.isInstance(component)) {
+                return type.cast(component);
+            }
+        }
+        throw new IllegalArgumentException(partition + " has no " + type.getSimpleName());
     }
 
     public ReplicaRecovery recovery() {
         return recovery;
     }
 
-    /** Whether a write of the producer state is in flight. */
+    /** Whether a write of the state is in flight. */
     public boolean isSaving() {
         return saver.isSaving();
     }
@@ -252,7 +212,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** May be stale. */
     public TieringStatus tiering() {
-        return tiering.status();
+        return remote.status();
     }
 
     public ReplicaView view() {
@@ -264,7 +224,7 @@ public final class PartitionReplica implements TransactionParticipant {
         return isMember;
     }
 
-    /** The Raft index of the last committed entry that the producer state reflects. May be stale. */
+    /** The Raft index of the last committed entry that the state reflects. May be stale. */
     public long appliedIndex() {
         return appliedIndex;
     }
@@ -306,7 +266,7 @@ public final class PartitionReplica implements TransactionParticipant {
     public CompletableFuture<ProducerListing.Listed> listProducers(int maxIdle, boolean allowsFollower) {
         CompletableFuture<ProducerListing.Listed> listed = new CompletableFuture<>();
         group.execute(() -> reads.listProducers(
-                dependencies.producerStates(),
+                dependencies.states(),
                 maxIdle,
                 allowsFollower,
                 listed::complete,
@@ -355,47 +315,24 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> reads.awaitBarrier(deadlineNanos, passed, failed));
     }
 
-    /** Tells whether a backup has to {@link #captureQueues}, after a {@linkplain #awaitBarrier barrier}. */
-    public CompletableFuture<Boolean> hasQueueState(long deadlineNanos) {
-        return afterBarrier(deadlineNanos, () -> producers.hasQueues() || producers.queuesLostOffset() > 0);
+    /** Reads the replica on its event loop. */
+    @FunctionalInterface
+    public interface Inspection<T> {
+        T of(ReplicaContext replica) throws FailureException;
     }
 
-    /** Captures the queues after a {@linkplain #awaitBarrier barrier}. Fails if this replica has lost them. */
-    public CompletableFuture<SavedQueues> captureQueues(long deadlineNanos) {
-        return afterBarrier(deadlineNanos, producers::captureQueues).thenCompose(saved -> {
-            String problem = lostQueues.problem();
-            return problem.isEmpty()
-                    ? CompletableFuture.completedFuture(saved)
-                    : CompletableFuture.failedFuture(
-                            Failure.of(ErrorReason.NO_LEADER, problem).toException());
-        });
-    }
-
-    private <T> CompletableFuture<T> afterBarrier(long deadlineNanos, Supplier<T> read) {
+    /** Inspects the replica after a {@linkplain #awaitBarrier barrier}. The future completes on the event loop. */
+    public <T> CompletableFuture<T> afterBarrier(long deadlineNanos, Inspection<T> inspection) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        awaitBarrier(
-                deadlineNanos,
-                () -> result.complete(read.get()),
-                failure -> result.completeExceptionally(failure.toException()));
-        return result;
-    }
-
-    /**
-     * Captures the partition after a {@linkplain #awaitBarrier barrier}.
-     *
-     * @param isTiered as {@link PartitionCapture#of}
-     */
-    public CompletableFuture<PartitionCapture> capture(SavedQueues queues, boolean isTiered, long deadlineNanos) {
-        CompletableFuture<PartitionCapture> captured = new CompletableFuture<>();
-        Runnable capture = () -> {
+        Runnable passed = () -> {
             try {
-                captured.complete(PartitionCapture.of(log, producers, leadership.term(), reads, queues, isTiered));
+                result.complete(inspection.of(context));
             } catch (FailureException e) {
-                captured.completeExceptionally(e);
+                result.completeExceptionally(e);
             }
         };
-        awaitBarrier(deadlineNanos, capture, failure -> captured.completeExceptionally(failure.toException()));
-        return captured;
+        awaitBarrier(deadlineNanos, passed, failure -> result.completeExceptionally(failure.toException()));
+        return result;
     }
 
     /**
@@ -475,39 +412,6 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> found.accept(reads.remoteAppendTimeMs(offset)));
     }
 
-    /**
-     * Describes a missing or corrupt object that a read in this term has met. Empty once its offset has been read or
-     * deleted. Also describes a replica that no longer knows its objects.
-     */
-    public String corruptObject() {
-        return tiering.lostState().orElseGet(() -> reads.corruptObject(view.logStartOffset()));
-    }
-
-    /** As {@link ReadPath#failingRemoteRead}. */
-    public String failingRemoteRead() {
-        return reads.failingRemoteRead(view.logStartOffset());
-    }
-
-    /** The tiered segments as of {@link #appliedIndex}. Event loop only. */
-    public RemoteSegments remoteSegments() {
-        return producers.remote();
-    }
-
-    /** As {@link ReplicaTiering#listing}. Never completes if the replica stops first. */
-    public CompletableFuture<Optional<RemoteListing>> listRemoteSegments() {
-        return CompletableFuture.supplyAsync(tiering::listing, group::execute);
-    }
-
-    /** As {@link ReplicaTiering#replace}. */
-    public void replaceRemoteSegment(long nextOffset) {
-        group.execute(() -> tiering.replace(nextOffset));
-    }
-
-    /** As {@link LostQueueState#problem}. */
-    public String lostQueueState() {
-        return lostQueues.problem();
-    }
-
     /** As {@link PartitionLog#releaseBefore}. */
     public void releaseBefore(long offset) {
         log.releaseBefore(offset);
@@ -517,14 +421,14 @@ public final class PartitionReplica implements TransactionParticipant {
      * Deletes the local copies of remote segments before a committed local start offset whose entry this replica lacks.
      */
     public void releaseTieredBefore(long localStartOffset) {
-        group.execute(() -> tiering.onLocalStartReported(localStartOffset));
+        group.execute(() -> remote.releaseLocalBefore(localStartOffset));
     }
 
     public GroupListener listener() {
         return listener;
     }
 
-    /** Asynchronously saves the producer state, fails pending requests and stops accepting new ones. */
+    /** Asynchronously saves the state, fails pending requests and stops accepting new ones. */
     void stop() {
         group.execute(() -> {
             // A halt may have interrupted a change of the state.
@@ -536,7 +440,7 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     private void publishOpenTransactions() {
-        boolean hasOpen = !leadership.isHalted() && producers.transactions().openCount() > 0;
+        boolean hasOpen = !leadership.isHalted() && state.transactions().openCount() > 0;
         if (hasOpen && !hasOpenTransactions) {
             withOpenTransactions.add(group.id());
         } else if (!hasOpen && hasOpenTransactions) {
@@ -545,11 +449,32 @@ public final class PartitionReplica implements TransactionParticipant {
         hasOpenTransactions = hasOpen;
     }
 
+    private void restore(SavedState saved) {
+        produces.onStateReplaced();
+        state.restore(saved);
+    }
+
+    /** As a leader, a replica that has lost its oldest files would hide all records before them. */
+    private void updateYielding() {
+        boolean yields = reads.startsLate();
+        for (ReplicaComponent component : components) {
+            yields |= component.yieldsLeadership();
+        }
+        yields &= !leadership.isHalted();
+        if (yields != yieldsLeadership) {
+            yieldsLeadership = yields;
+            log.setYieldsLeadership(yields);
+        }
+    }
+
+    /** Ends an event. */
     private void publish() {
-        compaction.update();
-        queues.onStateChanged();
+        for (ReplicaComponent component : components) {
+            component.onStateChanged();
+        }
+        updateYielding();
         publishOpenTransactions();
-        appliedIndex = producers.appliedIndex();
+        appliedIndex = state.appliedIndex();
         updateAbortedMemory();
         view = new ReplicaView(
                 leadership.term(),
@@ -561,35 +486,28 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     private void updateAbortedMemory() {
-        producers.onCompacted(log.compacted().endOffset());
+        state.onCompacted(log.compacted().endOffset());
         abortedMemory.set(
-                leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
+                leadership.isHalted() ? 0 : state.transactions().aborted().sizeBytes());
     }
 
-    /** Exposes the durability of the producer state to retention. */
-    private final class StoredState implements DerivedState {
+    /** Exposes the durability of the state to retention. */
+    private final class SnapshotFile implements DerivedState {
         @Override
         public long durableIndex() {
-            return dependencies.producerStates().durableIndex(group.id());
+            return dependencies.states().durableIndex(group.id());
         }
 
         @Override
         public void flushSoon() {
             // Saves are periodic, and only saved state can be flushed.
             saver.save();
-            dependencies.producerStates().flushSoon(group.id());
+            dependencies.states().flushSoon(group.id());
         }
     }
 
     /** An inner class, so that only the Raft host can invoke these callbacks. */
     private final class Listener implements GroupListener {
-        /**
-         * Exceeds the poll intervals of reassignment, retention and pinning. They are settled only after a tick in
-         * which all of them were due, which more frequent ticks can put off forever.
-         */
-        private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
-        /** The interval between the ticks of an idle group that is awake. */
-        private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
         @Override
         public void onRoleChanged(RaftStatus status) {
@@ -602,10 +520,10 @@ public final class PartitionReplica implements TransactionParticipant {
             }
             if (leadership.isLeader() && !remainsLeader) {
                 produces.onBecomeLeader();
-                retention.onBecomeLeader();
+                components.forEach(ReplicaComponent::onBecomeLeader);
             }
+            components.forEach(ReplicaComponent::onRoleChanged);
             publish();
-            compaction.onMembersChanged();
             reads.onRoleChanged();
             dependencies
                     .leadership()
@@ -627,10 +545,9 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public void onRejected(long token, RejectReason reason) {
-            if (token == QueuePath.TOKEN) {
-                queues.onRejected(reason);
-            } else if (ControlPath.owns(token)) {
+            if (ControlPath.owns(token)) {
                 control.onRejected(token, reason);
+                components.forEach(component -> component.onRejected(token, reason));
             } else {
                 produces.onRejected(token, reason);
             }
@@ -646,35 +563,33 @@ public final class PartitionReplica implements TransactionParticipant {
             long recordBytes = 0;
             for (Entry entry : entries) {
                 reads.onCommitted(entry);
+                state.apply(entry);
                 produces.onCommitted(entry);
                 control.onCommitted(entry);
-                queues.onCommitted(entry);
+                for (ReplicaComponent component : components) {
+                    component.onCommitted(entry);
+                }
                 if (entry.kind() == EntryKind.CONFIGURATION) {
-                    compaction.onMembersChanged();
                     isMember = group.status().configuration().isMember(self);
                 }
                 recordBytes += EntryFrame.recordCount(entry) > 0 ? entry.sizeBytes() : 0;
-            }
-            if (leadership.isLeaderIn(entries.getLast().term())) {
-                compaction.requireLogCoversPrefix(reads.highWatermark());
             }
             publish();
             produces.afterCommit();
             reads.afterCommit(recordBytes);
             if (!leadership.isHalted()) {
                 saver.onApplied(settings);
-                tiering.onApplied(leadership.isLeaderIn(entries.getLast().term()));
             }
         }
 
         @Override
         public void onSnapshotInstalled(SnapshotMetadata snapshot) {
             dependencies.branches().mark(RareBranch.PRODUCER_SNAPSHOT_INSTALLED);
-            produces.onSnapshotInstalled(snapshots.takeInstalled());
+            restore(snapshots.takeInstalled());
             saver.onSnapshotInstalled();
-            tiering.onStateReplaced();
+
             reads.onSnapshotInstalled(snapshot);
-            compaction.onMembersChanged();
+            components.forEach(ReplicaComponent::onStateReplaced);
             isMember = group.status().configuration().isMember(self);
             publish();
         }
@@ -694,19 +609,25 @@ public final class PartitionReplica implements TransactionParticipant {
                 control.append(EntryKind.NOOP, new byte[0]);
             }
             reads.tick(nowNanos);
-            queues.tick();
-            if (!leadership.isHalted()) {
-                saver.tick(nowNanos, settings);
-                reassignment.tick(nowNanos);
-                retention.tick(nowNanos);
-                tiering.tick(nowNanos);
-                pin.tick(nowNanos);
+            if (leadership.isHalted()) {
+                return;
             }
+            saver.tick(nowNanos, settings);
+            NextTick next = NextTick.NEVER;
+            for (ReplicaComponent component : components) {
+                next = next.and(component.tick(nowNanos));
+            }
+            componentsTick = next;
+            updateYielding();
         }
 
         @Override
         public boolean hasWaitingClients() {
-            return !reads.isIdle() || queues.hasWaitingClients();
+            boolean isWaiting = !reads.isIdle();
+            for (ReplicaComponent component : components) {
+                isWaiting |= component.hasWaitingClients();
+            }
+            return isWaiting;
         }
 
         @Override
@@ -720,19 +641,11 @@ public final class PartitionReplica implements TransactionParticipant {
             if (readNanos == 0) {
                 return NextTick.NOW;
             }
-            boolean isSettled =
-                    reassignment.isSettled() && retention.isSettled() && pin.isSettled() && tiering.isSettled();
-            long pollNanos = Math.min(
-                    Math.min(retention.sleepNanos(nowNanos), tiering.sleepNanos()),
-                    isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
-            // The cleaner makes segments and aborted ranges obsolete without an event.
-            boolean isPolled =
-                    saver.hasUnsavedChanges() || producers.compaction().isCompacted();
-            long queueNanos = queues.sleepNanos();
-            return new NextTick(
-                    Math.min(Math.min(readNanos, queueNanos), pollNanos),
-                    reads.isIdle() && queueNanos > IDLE_TICK_NANOS,
-                    isPolled);
+            // No event announces the end of every gap at the start of the log, such as the arrival of a compacted
+            // prefix.
+            long pollNanos = yieldsLeadership ? PartitionSettings.SETTLE_NANOS : Long.MAX_VALUE;
+            return componentsTick.and(
+                    new NextTick(Math.min(readNanos, pollNanos), reads.isIdle(), saver.hasUnsavedChanges()));
         }
 
         @Override
@@ -742,8 +655,7 @@ public final class PartitionReplica implements TransactionParticipant {
             produces.onHalt();
             saver.onHalt();
             control.onHalt();
-            compaction.onHalt();
-            tiering.onHalt();
+            components.forEach(ReplicaComponent::onHalt);
             publish();
             dependencies
                     .leadership()
@@ -753,8 +665,7 @@ public final class PartitionReplica implements TransactionParticipant {
         private void endLeadership() {
             produces.onLeadershipLost();
             control.onLeadershipLost();
-            queues.onLeadershipLost();
-            tiering.onLeadershipLost();
+            components.forEach(ReplicaComponent::onLeadershipLost);
             reads.onLeadershipLost();
         }
     }

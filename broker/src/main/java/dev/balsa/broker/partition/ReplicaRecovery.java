@@ -1,23 +1,22 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateSaver;
-import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
-import dev.balsa.broker.partition.state.StateTruncation;
+import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.StateSection.Truncation;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Prepares a partly copied replica for a forced recovery. Its producer state and its compacted prefix arrive before the
- * log, so both can be ahead of every surviving log. Thread-safe.
+ * Prepares a partly copied replica for a forced recovery. Its partition state and its compacted prefix arrive before
+ * the log, so both can be ahead of every surviving log. Thread-safe.
  *
  * <p>A step has no effect if the replica knows a leader or has reached {@code forcedTerm}, so a late one is harmless.
  * The caller inspects the replica again and repeats it.
@@ -25,28 +24,28 @@ import java.util.function.Supplier;
 public final class ReplicaRecovery {
     private final RaftGroup group;
     private final PartitionLog log;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final PartitionStateSaver saver;
-    private final Consumer<Saved> restore;
+    private final Consumer<SavedState> restore;
 
     /** @param restore replaces the state in memory; called on the event loop */
     ReplicaRecovery(
             RaftGroup group,
             PartitionLog log,
-            CommittedProducers producers,
+            PartitionState state,
             PartitionStateSaver saver,
-            Consumer<Saved> restore) {
+            Consumer<SavedState> restore) {
         this.group = group;
         this.log = log;
-        this.producers = producers;
+        this.state = state;
         this.saver = saver;
         this.restore = restore;
     }
 
-    /** Returns the highest Raft index that the producer state reflects, in memory or after a crash. */
+    /** Returns the highest Raft index that the partition state reflects, in memory or after a crash. */
     public CompletableFuture<Long> stateIndex() {
         return CompletableFuture.supplyAsync(
-                () -> Math.max(producers.appliedIndex(), saver.replacedIndex()), group::execute);
+                () -> Math.max(state.appliedIndex(), saver.replacedIndex()), group::execute);
     }
 
     /** Returns the offset after the compacted prefix, or 0. */
@@ -54,10 +53,10 @@ public final class ReplicaRecovery {
         return log.compacted().endOffset();
     }
 
-    /** Removes the entries after {@code lastIndex}, which ends at {@code endOffset}, from the producer state. */
+    /** Removes the entries after {@code lastIndex}, which ends at {@code endOffset}, from the partition state. */
     public CompletableFuture<?> truncateState(int forcedTerm, long lastIndex, long endOffset) {
-        return onEventLoop(() -> mayChange(forcedTerm) && producers.appliedIndex() > lastIndex
-                ? truncate(lastIndex, endOffset)
+        return onEventLoop(() -> mayChange(forcedTerm) && state.appliedIndex() > lastIndex
+                ? truncate(new Truncation(lastIndex, endOffset, /* isEmpty= */ false))
                 : CompletableFuture.<Void>completedFuture(null));
     }
 
@@ -79,8 +78,8 @@ public final class ReplicaRecovery {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         AppendState context = new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
-        Saved state = StateTruncation.afterPrefix(producers.captureQueues(), lastIndex, context.nextOffset());
-        return saver.replace(state, List.of(), restore).thenApply(_ -> Optional.of(context));
+        return truncate(new Truncation(lastIndex, context.nextOffset(), /* isEmpty= */ true))
+                .thenApply(_ -> Optional.of(context));
     }
 
     private boolean mayChange(int forcedTerm) {
@@ -88,10 +87,9 @@ public final class ReplicaRecovery {
         return status.leader() == null && status.term() < forcedTerm && !saver.isSaving();
     }
 
-    private CompletableFuture<Void> truncate(long lastIndex, long endOffset) {
+    private CompletableFuture<Void> truncate(Truncation truncation) {
         try {
-            StateTruncation.Result truncated = StateTruncation.truncate(producers, saver, lastIndex, endOffset);
-            return saver.replace(truncated.state(), truncated.removedKeys(), restore);
+            return saver.replace(state.captureTruncated(truncation), restore);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }

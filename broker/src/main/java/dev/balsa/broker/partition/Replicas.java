@@ -5,8 +5,9 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateSaver;
-import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
@@ -43,18 +44,18 @@ public final class Replicas {
      */
     public PartitionReplica start(PartitionLog log, PartitionSettings settings, RaftSettings raft) throws IOException {
         RaftGroupId group = log.descriptor().group();
-        PartitionStateStore.Saved saved = dependencies.producerStates().load(group);
-        if (saved.appliedIndex() == 0 && log.storedIndex() > 0) {
+        PartitionState state = load(group, settings);
+        if (state.appliedIndex() == 0 && log.storedIndex() > 0) {
             dependencies.branches().mark(RareBranch.PRODUCER_STATE_REBUILT);
         }
         // Reads find only entries that were applied or are in segments, so replay any in between.
-        long appliedIndex = Math.min(saved.appliedIndex(), log.storedIndex());
+        long appliedIndex = Math.min(state.appliedIndex(), log.storedIndex());
         // Pin first: once the group runs, the store may delete segments below the log start.
-        log.retainFrom(dependencies.producerStates().durableIndex(group) + 1);
+        log.retainFrom(dependencies.states().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(dependencies.retention().clock()), appliedIndex, handle -> {
             PartitionReplica replica =
-                    new PartitionReplica(handle, log, settings, dependencies, saved, budgets, withOpenTransactions);
+                    new PartitionReplica(handle, log, settings, dependencies, state, budgets, withOpenTransactions);
             holder.replica = replica;
             return replica.listener();
         });
@@ -67,6 +68,20 @@ public final class Replicas {
         byPartition.merge(
                 replica.partition(), replica, (one, other) -> one.group().compareTo(other.group()) > 0 ? one : other);
         return replica;
+    }
+
+    private PartitionState load(RaftGroupId group, PartitionSettings settings) throws IOException {
+        PartitionState state = new PartitionState(
+                new CommittedProducers(settings.producerExpiryMs(), dependencies.states(), group),
+                dependencies.features().stream()
+                        .map(PartitionFeature::newSection)
+                        .toList());
+        try {
+            state.restore(dependencies.states().load(group));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the saved state of " + group + " is unreadable: " + e.getMessage(), e);
+        }
+        return state;
     }
 
     /**

@@ -4,7 +4,7 @@ import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,10 +13,9 @@ public record QueueHealth(QueueSampler sampler) implements HealthCheck {
     @Override
     public List<Problem> checkBroker(int brokerId) {
         return sampler.replicas().all().stream()
-                .map(PartitionReplica::lostQueueState)
-                .filter(loss -> !loss.isEmpty())
+                .flatMap(replica -> PartitionQueues.of(replica).lostState().stream())
                 .limit(1)
-                .map(loss -> DivergenceHealth.problem(brokerId, loss))
+                .map(loss -> DivergenceHealth.problem(brokerId, loss.message()))
                 .toList();
     }
 

@@ -5,6 +5,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,8 @@ public record QueueSampler(MetadataSource metadata, Replicas replicas) {
                 .flatMap(topic -> topic.partitions().stream())
                 .flatMap(partition -> Stream.ofNullable(replicas.find(partition.group())))
                 .filter(replica -> replica.view().leads())
-                .map(replica -> replica.queues().stats().thenApply(all -> samples(image, replica.partition(), all)))
+                .map(replica ->
+                        PartitionQueues.of(replica).stats().thenApply(all -> samples(image, replica.partition(), all)))
                 .toList();
         return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
                 .thenApply(_ -> parts.stream()

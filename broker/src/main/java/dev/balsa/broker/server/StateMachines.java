@@ -2,13 +2,14 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
+import dev.balsa.broker.backup.partition.RestoreProgress;
+import dev.balsa.broker.backup.partition.RestoreQueue;
 import dev.balsa.broker.cluster.health.CompactionHealth;
 import dev.balsa.broker.cluster.health.HaltHealth;
 import dev.balsa.broker.cluster.health.RetentionHealth;
 import dev.balsa.broker.cluster.replica.HaltRecovery;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
-import dev.balsa.broker.backup.partition.RestoreProgress;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ControllerVoter;
@@ -43,16 +44,13 @@ import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
-import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
-import dev.balsa.broker.partition.producerstate.ProducerExpiry;
-import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.state.ProducerExpiry;
+import dev.balsa.broker.partition.state.StoredPartitionStates;
 import dev.balsa.broker.queue.QueueHealth;
 import dev.balsa.broker.queue.QueueMetrics;
 import dev.balsa.broker.queue.QueueSampler;
-import dev.balsa.broker.partition.state.ProducerExpiry;
-import dev.balsa.broker.partition.state.StoredPartitionStates;
 import dev.balsa.broker.queue.leader.DeadLetterSink;
 import dev.balsa.broker.queue.leader.MetadataQueuePolicies;
 import dev.balsa.broker.queue.leader.QueueFeature;
@@ -65,6 +63,8 @@ import dev.balsa.broker.replication.reassignment.ControllerVoters;
 import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
+import dev.balsa.broker.tiering.RemoteCache;
+import dev.balsa.broker.tiering.TieringFeature;
 import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.broker.tiering.TieringMetrics;
 import dev.balsa.broker.tiering.UploadHealth;
@@ -106,6 +106,7 @@ final class StateMachines {
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
+    private final RestoreQueue restores;
     private final PartitionBudgets budgets;
     private final UploadQueue uploads;
     private final QueueMemory queueMemory;
@@ -162,7 +163,9 @@ final class StateMachines {
         transactions = new TransactionCoordinators(
                 replication.host, transactionDependencies(settings.transactions(heap, diskBytes)));
         liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), this::capacity);
-        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecycleDependencies()));
+        LifecycleDependencies ofLifecycle = lifecycleDependencies();
+        restores = new RestoreQueue(ofLifecycle, metadata::image, context.objects());
+        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(ofLifecycle, restores));
         halts = lifecycle.halts();
         replication.host.addHaltListener(halts::onHalted);
 
@@ -222,7 +225,7 @@ final class StateMachines {
     }
 
     List<RestoreProgress> restores() {
-        return lifecycle.restores();
+        return restores.progress();
     }
 
     private void registerMonitors(Monitors monitors) {
@@ -278,21 +281,21 @@ final class StateMachines {
                 context.clock(),
                 producers,
                 leaderships::observe,
-                new ReadPools(
-                        context.threads().coldReads(),
-                        context.threads().backlogReads(),
-                        new RemoteCache(
-                                context.objects(),
-                                context.heap().account(HeapUse.REMOTE_CACHE),
-                                context.clock(),
-                                context.threads()::scheduleUnlessStopped)),
+                new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,
                 cleaner,
-                uploads,
-                new QueueFeature(
-                        new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory),
+                List.of(
+                        new QueueFeature(
+                                new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory),
+                        new TieringFeature(
+                                uploads,
+                                new RemoteCache(
+                                        context.objects(),
+                                        context.heap().account(HeapUse.REMOTE_CACHE),
+                                        context.clock(),
+                                        context.threads()::scheduleUnlessStopped))),
                 context.branches());
     }
 
@@ -354,7 +357,6 @@ final class StateMachines {
                 producers,
                 settings.partition(),
                 settings.raft(),
-                context.objects(),
                 context.clock(),
                 context.threads().replicas(),
                 () -> caughtUp,

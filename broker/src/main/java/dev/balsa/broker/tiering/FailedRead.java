@@ -1,7 +1,9 @@
 package dev.balsa.broker.tiering;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class FailedRead {
     /** @param retry repeats the read, on any thread */
     private record Attempt(
-            long offset, String message, Supplier<CompletableFuture<?>> retry, int failures, long checkedNanos) {}
+            long offset, Failure failure, Supplier<CompletableFuture<?>> retry, int failures, long checkedNanos) {}
 
     private final MonotonicClock clock;
     private final int minFailures;
@@ -29,10 +31,10 @@ final class FailedRead {
     }
 
     /** Returns whether this is the failure with which the report begins. */
-    boolean onFailure(long offset, String message, Supplier<CompletableFuture<?>> retry) {
+    boolean onFailure(long offset, Failure failure, Supplier<CompletableFuture<?>> retry) {
         Attempt before = last.getAndUpdate(known -> new Attempt(
                 offset,
-                message,
+                failure,
                 retry,
                 Math.min(minFailures, known == null ? 1 : known.failures() + 1),
                 clock.nanos()));
@@ -46,20 +48,20 @@ final class FailedRead {
         }
     }
 
-    /** Returns the error, or an empty string. */
-    String message(long logStartOffset) {
+    /** Returns the error, once the read has failed often enough. */
+    Optional<Failure> failure(long logStartOffset) {
         Attempt known = last.get();
         if (known == null || known.offset() < logStartOffset) {
             last.compareAndSet(known, null);
-            return "";
+            return Optional.empty();
         }
-        var checked = new Attempt(known.offset(), known.message(), known.retry(), known.failures(), clock.nanos());
+        var checked = new Attempt(known.offset(), known.failure(), known.retry(), known.failures(), clock.nanos());
         if (checked.checkedNanos() - known.checkedNanos() >= recheckNanos && last.compareAndSet(known, checked)) {
-            var failed = new Attempt(known.offset(), known.message(), known.retry(), minFailures, clock.nanos());
+            var failed = new Attempt(known.offset(), known.failure(), known.retry(), minFailures, clock.nanos());
             var _ = known.retry()
                     .get()
                     .whenComplete((_, error) -> last.compareAndSet(checked, error == null ? null : failed));
         }
-        return known.failures() < minFailures ? "" : known.message();
+        return known.failures() < minFailures ? Optional.empty() : Optional.of(known.failure());
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.log.PartitionLog;
 
@@ -10,22 +10,24 @@ import dev.balsa.log.PartitionLog;
  */
 final class LocalDeletion {
     private final PartitionLog log;
-    private final CommittedProducers producers;
-    private final DerivedState state;
+    private final PartitionState state;
+    private final TieringSection section;
+    private final DerivedState snapshotFile;
     private long reportedOffset;
     private long pendingOffset;
     private long pendingIndex;
     private long durableOffset;
 
-    LocalDeletion(PartitionLog log, CommittedProducers producers, DerivedState state) {
+    LocalDeletion(PartitionLog log, PartitionState state, DerivedState snapshotFile) {
         this.log = log;
-        this.producers = producers;
         this.state = state;
+        this.section = state.section(TieringSection.class);
+        this.snapshotFile = snapshotFile;
     }
 
     /** Adopts a committed local start offset whose entry this replica lacks, as far as it knows the remote segments. */
     void onReported(long localStartOffset) {
-        reportedOffset = Math.min(localStartOffset, producers.remote().endOffset());
+        reportedOffset = Math.min(localStartOffset, section.remote().endOffset());
     }
 
     /** Forgets the positions of a state that has been replaced. */
@@ -38,17 +40,17 @@ final class LocalDeletion {
 
     /** Returns whether there is nothing to wait for. */
     boolean poll() {
-        long releasedOffset = Math.max(producers.remote().localStartOffset(), reportedOffset);
+        long releasedOffset = Math.max(section.remote().localStartOffset(), reportedOffset);
         if (releasedOffset == 0 || releasedOffset <= log.startOffset()) {
             return true;
         }
-        if (state.durableIndex() >= pendingIndex) {
+        if (snapshotFile.durableIndex() >= pendingIndex) {
             durableOffset = pendingOffset;
             pendingOffset = releasedOffset;
-            pendingIndex = releasedOffset > durableOffset ? producers.appliedIndex() : 0;
+            pendingIndex = releasedOffset > durableOffset ? state.appliedIndex() : 0;
         }
         if (pendingIndex > 0) {
-            state.flushSoon();
+            snapshotFile.flushSoon();
         }
         boolean isStored = log.storedOffset() >= releasedOffset;
         log.releaseBefore(durableOffset);

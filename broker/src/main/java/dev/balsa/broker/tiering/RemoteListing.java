@@ -1,6 +1,5 @@
 package dev.balsa.broker.tiering;
 
-
 /**
  * The remote segments that a replica has applied.
  *

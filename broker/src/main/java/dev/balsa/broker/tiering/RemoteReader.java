@@ -1,10 +1,11 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.fetch.TimestampScan;
-import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.RemoteRecords.Read;
+import dev.balsa.broker.partition.fetch.TimestampScan;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.entry.StoredEntry;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -29,9 +31,6 @@ import org.slf4j.LoggerFactory;
 final class RemoteReader {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
     private static final long RETRY_MS = 250;
-
-    /** @param download null if there are entries; otherwise the read should be repeated once it completes */
-    record Read(List<StoredEntry> entries, @Nullable CompletableFuture<?> download) {}
 
     /** @param range null for the index */
     private record Key(UUID topicId, int partition, RemoteSegment segment, BlockIndex.@Nullable Range range) {}
@@ -131,15 +130,19 @@ final class RemoteReader {
                         || fault.kind() == ObjectStoreException.Kind.CORRUPT)) {
             String message = subject + fault.getMessage()
                     + "; put a copy of the object back, or give up its records with `balsa topic delete-records`";
-            if (corruption.onFailure(offset, message, retry)) {
+            Failure corrupt = Failure.of(ErrorReason.OBJECT_CORRUPT, message);
+            if (corruption.onFailure(offset, corrupt, retry)) {
                 LOG.error("{}", message);
                 cache.suspect(logKey(segment));
             }
             unavailability.onRead(offset, offset + 1);
-            return Failure.of(ErrorReason.OBJECT_CORRUPT, message);
+            return corrupt;
         }
         if (cause instanceof ObjectStoreException
-                && unavailability.onFailure(offset, subject + cause.getMessage(), retry)) {
+                && unavailability.onFailure(
+                        offset,
+                        Failure.of(ErrorReason.OBJECT_STORE_UNAVAILABLE, subject + cause.getMessage()),
+                        retry)) {
             cache.suspect(logKey(segment));
         }
         if (!(cause instanceof IOException || cause instanceof RejectedExecutionException)) {
@@ -156,14 +159,14 @@ final class RemoteReader {
                 .withRetryAfterMs(RETRY_MS);
     }
 
-    /** As {@link FailedRead#message}. Thread-safe. */
-    String corruptObject(long logStartOffset) {
-        return corruption.message(logStartOffset);
+    /** As {@link FailedRead#failure}. Thread-safe. */
+    Optional<Failure> corruptObject(long logStartOffset) {
+        return corruption.failure(logStartOffset);
     }
 
     /** Likewise, for a read that the store keeps failing, whatever it does with other requests. */
-    String failingRead(long logStartOffset) {
-        return unavailability.message(logStartOffset);
+    Optional<Failure> failingRead(long logStartOffset) {
+        return unavailability.failure(logStartOffset);
     }
 
     private CompletableFuture<?> readBatch(RemoteSegment segment, long offset) {

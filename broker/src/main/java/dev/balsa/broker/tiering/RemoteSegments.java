@@ -1,6 +1,7 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.state.RowChanges;
+import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.StateRow;
 import dev.balsa.log.RemoteSegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The segments of a partition that are in the object store, according to committed entries. Immutable; saved with the
- * producer state.
+ * partition's state.
  *
  * @param segments oldest first, without gaps. Neighbors overlap if their uploaders rolled at different entries.
  * @param startOffset the log start offset, which may be inside the first segment
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 public record RemoteSegments(List<RemoteSegment> segments, long startOffset, long localStartOffset, long lostOffset) {
     public static final RemoteSegments NONE = new RemoteSegments(List.of(), 0, 0, 0);
 
+    private static final int SEGMENTS_TAG = 16;
+    private static final int OFFSETS_TAG = 17;
     private static final int OFFSETS_BYTES = 3 * Long.BYTES;
 
     public RemoteSegments {
@@ -132,27 +135,38 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
                 : new RemoteSegments(from(offset), offset, localStartOffset, offset < lostOffset ? lostOffset : 0);
     }
 
-    /** Drops the segments with records from this offset on, which a forced recovery assigns anew. */
+    /** Drops the segments with records from this offset on, which a forced recovery reuses. */
     RemoteSegments truncatedTo(long offset) {
         return new RemoteSegments(before(offset), startOffset, 0, Math.min(lostOffset, offset))
                 .after(new TieredPayload.Released(localStartOffset))
                 .startingAt(startOffset);
     }
 
-    /** Returns the changed segments, keyed by their next offset. */
-    RowChanges<RemoteSegment> changesSince(RemoteSegments earlier) {
+    /** Returns a row for each segment, keyed by its next offset, and one for the offsets. */
+    public List<StateRow> toRows() {
+        return changesSince(NONE);
+    }
+
+    /** Returns the rows that turn an earlier state into this one. */
+    List<StateRow> changesSince(RemoteSegments earlier) {
+        if (equals(earlier)) {
+            return List.of();
+        }
         List<RemoteSegment> kept = earlier.from(startOffset);
         // The list loses a prefix and gains a suffix, unless tiering was disabled in between.
         int keptCount = kept.equals(before(earlier.endOffset())) ? kept.size() : 0;
-        return new RowChanges<>(
-                segments.subList(keptCount, segments.size()),
-                earlier.segments.stream()
-                        .limit((long) earlier.segments.size() - keptCount)
-                        .map(segment -> segment.extent().nextOffset())
-                        .toList());
+        List<StateRow> rows = new ArrayList<>();
+        for (RemoteSegment removed : earlier.segments.subList(0, earlier.segments.size() - keptCount)) {
+            rows.add(StateRow.removal(SEGMENTS_TAG, removed.extent().nextOffset()));
+        }
+        for (RemoteSegment added : segments.subList(keptCount, segments.size())) {
+            rows.add(new StateRow(SEGMENTS_TAG, added.extent().nextOffset(), added::encode));
+        }
+        rows.add(equals(NONE) ? StateRow.removal(OFFSETS_TAG, 0) : new StateRow(OFFSETS_TAG, 0, this::encodeOffsets));
+        return rows;
     }
 
-    byte[] encodeOffsets() {
+    private byte[] encodeOffsets() {
         return ByteBuffer.allocate(OFFSETS_BYTES)
                 .putLong(startOffset)
                 .putLong(localStartOffset)
@@ -160,8 +174,18 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
                 .array();
     }
 
-    /** @throws IllegalArgumentException if the length is wrong */
-    static RemoteSegments decode(List<RemoteSegment> segments, byte[] offsets) {
+    /** @throws IllegalArgumentException if a row is malformed */
+    public static RemoteSegments of(SavedState saved) {
+        List<RemoteSegment> segments = saved.table(SEGMENTS_TAG)
+                .map(row -> RemoteSegment.decode(row.value()))
+                .toList();
+        return saved.table(OFFSETS_TAG)
+                .findFirst()
+                .map(row -> decode(segments, row.value()))
+                .orElse(NONE);
+    }
+
+    private static RemoteSegments decode(List<RemoteSegment> segments, byte[] offsets) {
         if (offsets.length != OFFSETS_BYTES) {
             throw new IllegalArgumentException(
                     "the offsets of remote segments cannot have " + offsets.length + " bytes");

@@ -1,7 +1,7 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;

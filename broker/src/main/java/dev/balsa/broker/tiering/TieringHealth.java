@@ -3,6 +3,7 @@ package dev.balsa.broker.tiering;
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.cluster.health.Problem;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -37,8 +38,8 @@ public record TieringHealth(MetadataSource metadata, Replicas replicas) implemen
     @Override
     public Optional<String> failingRead() {
         return replicas.all().stream()
-                .map(PartitionReplica::failingRemoteRead)
-                .filter(message -> !message.isEmpty())
+                .flatMap(replica -> ReplicaTiering.of(replica).failingRead().stream())
+                .map(Failure::message)
                 .findFirst();
     }
 
@@ -48,8 +49,8 @@ public record TieringHealth(MetadataSource metadata, Replicas replicas) implemen
      */
     public List<String> corruptReplicas() {
         return replicas.all().stream()
-                .map(PartitionReplica::corruptObject)
-                .filter(message -> !message.isEmpty())
+                .flatMap(replica -> ReplicaTiering.of(replica).corruptObject().stream())
+                .map(Failure::message)
                 .toList();
     }
 

@@ -2,6 +2,7 @@ package dev.balsa.broker.tiering;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.partition.ReplicaContext;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -41,7 +42,9 @@ final class TieringLeader {
         static final Progress NONE = new Progress(0, 0, "");
     }
 
-    private final TieredReplica replica;
+    private final ReplicaContext replica;
+    private final TieringSection section;
+    private final UploadQueue uploads;
     private final EmptySegmentTime emptySegment = new EmptySegmentTime();
     private final Supplier<Optional<RetentionPolicy>> policies;
     private volatile Progress progress = Progress.NONE;
@@ -65,10 +68,13 @@ final class TieringLeader {
     private @Nullable RemoteSegment lost;
 
     /** The replica must have applied an entry of its term. */
-    TieringLeader(TieredReplica replica) {
+    TieringLeader(ReplicaContext replica, UploadQueue uploads) {
         this.replica = replica;
+        this.section = replica.state().section(TieringSection.class);
+        this.uploads = uploads;
         this.uploadId = (long) replica.group().status().term() << Integer.SIZE;
-        this.policies = replica.retention().policies().apply(replica.group().id());
+        this.policies =
+                replica.broker().retention().policies().apply(replica.group().id());
     }
 
     /** Thread-safe. */
@@ -108,7 +114,7 @@ final class TieringLeader {
             append.run();
         } else if (nextStep(policies.get().orElse(null)) != null && isIdle) {
             isBusy = true;
-            replica.uploads().awaitTurn(() -> replica.group().execute(this::takeTurn));
+            uploads.awaitTurn(() -> replica.group().execute(this::takeTurn));
         }
     }
 
@@ -117,13 +123,13 @@ final class TieringLeader {
         sleepNanos = Long.MAX_VALUE;
         if (policy == null
                 || (policy.tiering().mode() != TieringPolicy.Mode.UPLOAD
-                        && replica.producers().remote().isEmpty())) {
+                        && section.remote().isEmpty())) {
             progress = Progress.NONE;
             return null;
         }
         // A segment closes only when the next entry is stored, which no event announces.
-        boolean isStoring = replica.log().storedIndex() < replica.producers().appliedIndex();
-        ClusterTime time = replica.retention().clock().now();
+        boolean isStoring = replica.log().storedIndex() < replica.state().appliedIndex();
+        ClusterTime time = replica.broker().retention().clock().now();
         TieringPlan plan = plan(policy, time.expiryMs(policy.tiering().localRetentionMs()), time);
         String obstacle = obstacle(policy, plan);
         List<Step> steps = drop().map(List::of).orElse(plan.steps()).stream()
@@ -133,10 +139,10 @@ final class TieringLeader {
             failedStep = null;
             failure = "";
         }
-        long nowNanos = replica.clock().nanos();
+        long nowNanos = replica.broker().clock().nanos();
         publish(plan, obstacle.isEmpty() ? failure : obstacle, nowNanos, time);
         long backoffNanos = hasJustFailed ? retryNanos - nowNanos : 0;
-        long checkMs = replica.retention().settings().checkIntervalMs();
+        long checkMs = replica.broker().retention().settings().checkIntervalMs();
         if (isStoring || !steps.isEmpty()) {
             sleepNanos = Math.max(RETRY_NANOS, backoffNanos);
         } else if (!plan(policy, time.stampMs() + LogRetention.LOOK_AHEAD_CHECKS * checkMs, time)
@@ -152,7 +158,7 @@ final class TieringLeader {
     }
 
     private Optional<Step> drop() {
-        RemoteSegments remote = replica.producers().remote();
+        RemoteSegments remote = section.remote();
         long localOffset = Math.max(remote.localStartOffset(), replica.log().startOffset());
         return Optional.ofNullable(lost)
                 .filter(segment -> segment.equals(remote.find(segment.extent().nextOffset() - 1)))
@@ -169,12 +175,12 @@ final class TieringLeader {
         TieringPolicy tiering = policy.tiering();
         // Queue state leaves the disk with the local copies of the records.
         boolean hasExcessQueueState =
-                replica.retention().settings().queueState().isExceeded(extents, policy);
+                replica.broker().retention().settings().queueState().isExceeded(extents, policy);
         return TieringPlan.of(
                 hasExcessQueueState ? new TieringPolicy(tiering.mode(), tiering.localRetentionMs(), 0) : tiering,
-                replica.producers().remote(),
+                section.remote(),
                 extents,
-                replica.logStartOffset().getAsLong(),
+                replica.reads().startOffset(),
                 nowMs,
                 time.plausibleUntilMs());
     }
@@ -185,22 +191,21 @@ final class TieringLeader {
             return "the partition has tiered records, so it is neither compacted nor uploaded; set cleanup.policy=delete, or"
                     + " delete them with remote.storage.enable=false and remote.log.delete.on.disable=true";
         }
-        if (replica.producers().compaction().isCompacted()) {
+        if (replica.state().compaction().isCompacted()) {
             return "a partition that has been compacted, or rewritten to remove queue state, cannot be tiered; turn"
                     + " remote.storage.enable off, or copy the records to a new topic";
         }
-        long remoteOffset = replica.producers().remote().endOffset();
-        long firstOffset = replica.logStartOffset().getAsLong();
-        if (replica.startsLate().getAsBoolean()) {
+        long remoteOffset = section.remote().endOffset();
+        long firstOffset = replica.reads().startOffset();
+        if (replica.reads().startsLate()) {
             // An upload from here would make every replica delete its earlier segments, and forget the remote ones.
             return "the leader lacks the offsets "
                     + Math.max(remoteOffset, replica.log().deletedOffset()) + " to " + (firstOffset - 1)
                     + ", and serves no earlier ones; start the partition's other brokers or, if no replica has those"
                     + " records, give them up with `balsa topic delete-records --before " + firstOffset + "`";
         }
-        return plan.lagBytes() > 0 && replica.uploads().isExhausted()
-                ? "uploads have stopped, because the leader "
-                        + replica.uploads().limit().describe()
+        return plan.lagBytes() > 0 && uploads.isExhausted()
+                ? "uploads have stopped, because the leader " + uploads.limit().describe()
                 : "";
     }
 
@@ -225,13 +230,13 @@ final class TieringLeader {
                     .whenComplete(
                             (append, error) -> replica.group().execute(() -> onDone(step, policy, append, error)));
         } finally {
-            var _ = work.whenComplete((_, _) -> replica.uploads().endTurn());
+            var _ = work.whenComplete((_, _) -> uploads.endTurn());
         }
     }
 
     /** Returns the action that appends the step's entry. */
     private CompletableFuture<Runnable> start(Step step) {
-        ObjectStorage objects = replica.uploads().objects();
+        ObjectStorage objects = uploads.objects();
         boolean isRetry = hasJustFailed;
         // A retry finds what its predecessor has uploaded.
         long id = isRetry ? uploadId : ++uploadId;
@@ -243,8 +248,8 @@ final class TieringLeader {
                         uploader.probe();
                     }
                     RemoteSegment segment = uploader.upload(offset, id);
-                    return () -> append(
-                            new TieredPayload.Uploaded(replica.logStartOffset().getAsLong(), segment));
+                    return () ->
+                            append(new TieredPayload.Uploaded(replica.reads().startOffset(), segment));
                 });
             case Step.Release(RemoteSegment segment) ->
                 (isRetry ? requireAgreement(segment) : CompletableFuture.completedFuture(null))
@@ -270,8 +275,7 @@ final class TieringLeader {
 
     /** Spares a retry the download of the segment while the nodes still see different stores. */
     private CompletableFuture<Void> requireAgreement(RemoteSegment segment) {
-        return replica.uploads()
-                .objects()
+        return uploads.objects()
                 .requireShared(logObject(segment))
                 .exceptionallyCompose(error -> cause(error) instanceof ObjectStoreException e && e.isDamage()
                         ? CompletableFuture.completedFuture(null)
@@ -279,7 +283,7 @@ final class TieringLeader {
     }
 
     private StoredObject logObject(RemoteSegment segment) {
-        return SegmentUploader.logObject(replica.uploads().objects().keys(), replica.log(), segment);
+        return SegmentUploader.logObject(uploads.objects().keys(), replica.log(), segment);
     }
 
     private static Throwable cause(Throwable error) {
@@ -295,14 +299,15 @@ final class TieringLeader {
         if (step instanceof Step.Upload) {
             return CompletableFuture.completedFuture(null);
         }
-        return replica.retention()
+        return replica.broker()
+                .retention()
                 .metadataBarrier()
                 .get()
                 .thenCompose(isCurrent -> isCurrent
                         ? CompletableFuture.<Void>completedFuture(null)
                         : CompletableFuture.failedFuture(new IOException("no controller confirms the topic's options")))
                 .thenCompose(_ -> step instanceof Step.Release(RemoteSegment segment)
-                        ? replica.uploads().objects().requireShared(logObject(segment))
+                        ? uploads.objects().requireShared(logObject(segment))
                         : CompletableFuture.completedFuture(null));
     }
 
@@ -316,16 +321,16 @@ final class TieringLeader {
             failures = 0;
             completed = () -> {
                 if (policies.get().equals(Optional.of(policy))
-                        && !replica.producers().compaction().isCompacted()) {
+                        && !replica.state().compaction().isCompacted()) {
                     append.run();
                 }
             };
         } else {
             Throwable cause = cause(error);
             if (cause instanceof ObjectStoreException e && e.kind() == ObjectStoreException.Kind.CORRUPT) {
-                replica.retention().branches().mark(RareBranch.UPLOAD_VERIFICATION_FAILED);
+                replica.broker().retention().branches().mark(RareBranch.UPLOAD_VERIFICATION_FAILED);
                 if (step instanceof Step.Release(RemoteSegment segment)) {
-                    replica.uploads().objects().suspect(logObject(segment).getKey());
+                    uploads.objects().suspect(logObject(segment).getKey());
                 }
             }
             failure = (step instanceof Step.Upload ? "an upload has failed: " : "segments are not deleted: ")
@@ -334,7 +339,8 @@ final class TieringLeader {
                 LOG.warn("{}: {}", replica.log(), failure);
             }
             failedStep = step;
-            retryNanos = replica.clock().nanos() + Backoff.exponential(RETRY_NANOS, MAX_RETRY_NANOS, ++failures);
+            retryNanos =
+                    replica.broker().clock().nanos() + Backoff.exponential(RETRY_NANOS, MAX_RETRY_NANOS, ++failures);
         }
         advance();
     }

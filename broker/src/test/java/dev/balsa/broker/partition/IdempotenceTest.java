@@ -9,7 +9,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.state.ProducerState;
-import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.TestStates;
 import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryPartitionStates;
@@ -141,19 +141,18 @@ class IdempotenceTest {
         MemoryPartitionStates states = new MemoryPartitionStates();
         states.save(
                 fixture.replica.group(),
-                new PartitionStateStore.Saved(
+                TestStates.saved(
+                        0,
+                        List.of(new ProducerState(
+                                PRODUCER,
                                 0,
-                                List.of(new ProducerState(
-                                        PRODUCER,
+                                List.of(new WrittenBatch(
+                                        Integer.MAX_VALUE - 3,
+                                        Integer.MAX_VALUE - 2,
                                         0,
-                                        List.of(new WrittenBatch(
-                                                Integer.MAX_VALUE - 3,
-                                                Integer.MAX_VALUE - 2,
-                                                0,
-                                                fixture.clock.millis(),
-                                                0,
-                                                1)))))
-                        .asChange(),
+                                        fixture.clock.millis(),
+                                        0,
+                                        1))))),
                 () -> {});
         ReplicaFixture near = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         near.group.leadReady(2);
@@ -329,7 +328,7 @@ class IdempotenceTest {
     @Test
     void stateAheadOfTheLogStopsTheReplica() {
         MemoryPartitionStates states = new MemoryPartitionStates();
-        states.save(fixture.replica.group(), new PartitionStateStore.Saved(50, List.of()).asChange(), () -> {});
+        states.save(fixture.replica.group(), TestStates.saved(50, List.of()), () -> {});
         ReplicaFixture broken = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         assertThrows(IllegalStateException.class, () -> broken.group.lead(1));
     }

@@ -15,8 +15,7 @@ import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
-import dev.balsa.broker.partition.state.CommittedProducers;
-import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.TestStates;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
@@ -356,7 +355,7 @@ class ReadTest {
                 full.group.log(),
                 full.replica.partition(),
                 leadership,
-                new CommittedProducers(1, PartitionStateStore.Saved.NONE, _ -> null),
+                new TestStates(1).state,
                 PartitionSettings.DEFAULT,
                 full.clock,
                 ReadPools.of(rejecting));

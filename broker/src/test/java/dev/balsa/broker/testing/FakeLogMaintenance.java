@@ -14,6 +14,7 @@ import java.util.List;
 
 /** The part of {@link FakeLog} that retention uses: returns scripted segments and records the calls it receives. */
 public abstract class FakeLogMaintenance implements PartitionLog {
+    public boolean yieldsLeadership;
     public long sizeBytes;
     public long releasedOffset;
 
@@ -111,7 +112,9 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
-    public void setYieldsLeadership(boolean enabled) {}
+    public void setYieldsLeadership(boolean enabled) {
+        yieldsLeadership = enabled;
+    }
 
     @Override
     public void setSpacePriority(SpacePriority priority) {}

@@ -5,6 +5,8 @@ import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.partition.state.ProducerRow;
 import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.ProducerRow;
+import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.partition.state.StoredPartitionStates;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.raft.RaftGroupId;
@@ -43,7 +45,7 @@ public final class MemoryPartitionStates implements PartitionStateStore {
     }
 
     @Override
-    public Saved load(RaftGroupId group) {
+    public SavedState load(RaftGroupId group) {
         try {
             return store.load(group);
         } catch (IOException e) {
@@ -62,12 +64,12 @@ public final class MemoryPartitionStates implements PartitionStateStore {
     }
 
     @Override
-    public SnapshotReader openSnapshot(RaftGroupId group, Saved resident) throws IOException {
+    public SnapshotReader openSnapshot(RaftGroupId group, SavedState resident) throws IOException {
         return store.openSnapshot(group, resident);
     }
 
     @Override
-    public void save(RaftGroupId group, Change change, Runnable whenSaved) {
+    public void save(RaftGroupId group, SavedState change, Runnable whenSaved) {
         saves++;
         store.save(group, change, holding ? () -> held.add(whenSaved) : whenSaved);
     }
@@ -89,23 +91,23 @@ public final class MemoryPartitionStates implements PartitionStateStore {
     }
 
     @Override
-    public @Nullable Saved staged(RaftGroupId group, EntryId snapshotId) throws IOException {
+    public @Nullable SavedState staged(RaftGroupId group, EntryId snapshotId) throws IOException {
         return store.staged(group, snapshotId);
     }
 
     @Override
-    public Saved install(RaftGroupId group, EntryId snapshotId) throws IOException {
+    public SavedState install(RaftGroupId group, EntryId snapshotId) throws IOException {
         return store.install(group, snapshotId);
     }
 
     @Override
-    public void replace(RaftGroupId group, Saved state) throws IOException {
+    public void replace(RaftGroupId group, SavedState state) throws IOException {
         store.replace(group, state);
     }
 
     @Override
-    public void replaceLater(RaftGroupId group, Saved state, List<Long> removedKeys, Runnable whenDurable) {
-        store.replaceLater(group, state, removedKeys, whenDurable);
+    public void replaceLater(RaftGroupId group, SavedState state, Runnable whenDurable) {
+        store.replaceLater(group, state, whenDurable);
     }
 
     @Override

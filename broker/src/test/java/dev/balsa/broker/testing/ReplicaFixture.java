@@ -5,6 +5,7 @@ import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
+import dev.balsa.broker.partition.PartitionFeature;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -12,7 +13,6 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
-import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
@@ -28,6 +28,8 @@ import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.queue.leader.QueueMemory;
 import dev.balsa.broker.queue.leader.QueuePolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.broker.tiering.RemoteCache;
+import dev.balsa.broker.tiering.TieringFeature;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
 public final class ReplicaFixture {
@@ -52,6 +55,7 @@ public final class ReplicaFixture {
     public final ManualClock clock = new ManualClock();
     public final SimulatedObjects remote = new SimulatedObjects(clock);
     public final TestRetention retention = new TestRetention();
+    public final FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
     public final FakeHost host = new FakeHost();
     public final FakeRegistrar coordinator = new FakeRegistrar();
     public final MemoryPartitionStates states;
@@ -112,29 +116,38 @@ public final class ReplicaFixture {
     }
 
     public ReplicaFixture(
-            PartitionSettings settings, MemoryPartitionStates states, List<Entry> stored, PartitionBudgets budgets) {
+            PartitionSettings settings,
+            MemoryPartitionStates states,
+            List<Entry> stored,
+            PartitionBudgets budgets,
+            PartitionFeature... moreFeatures) {
         this.budgets = budgets;
         this.states = states;
         PartitionDependencies dependencies = new PartitionDependencies(
                 clock,
                 states,
                 (group, term, leaderId, _) -> leaderships.add(group + " term " + term + " leader " + leaderId),
-                new ReadPools(
-                        coldReads::add,
-                        read -> {
-                            backlogReads++;
-                            coldReads.add(read);
-                        },
-                        new RemoteCache(remote, HeapAccount.fixed(64 << 20), clock, remote::schedule)),
+                new ReadPools(coldReads::add, read -> {
+                    backlogReads++;
+                    coldReads.add(read);
+                }),
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),
                 TestRetention.idleCleaner(),
-                TestRetention.noUploads(),
-                new QueueFeature((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
+                Stream.concat(
+                                Stream.<PartitionFeature>of(
+                                        new QueueFeature(
+                                                (_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
+                                        new TieringFeature(
+                                                TestRetention.noUploads(),
+                                                new RemoteCache(
+                                                        remote, HeapAccount.fixed(64 << 20), clock, remote::schedule))),
+                                Stream.of(moreFeatures))
+                        .toList(),
                 RareBranches.NONE);
         replicas = new Replicas(host, dependencies, budgets);
-        FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
+
         log.store(stored);
         try {
             replica = replicas.start(log, settings, RaftSettings.DEFAULT);

@@ -4,8 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.state.CommittedProducers;
-import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.PartitionState;
+import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.TestStates;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -33,8 +34,9 @@ class LocalDeletionTest implements DerivedState {
     void deletesOnlySegmentsThatTheSnapshotFileLists() {
         FakeLog log = new FakeLog(ReplicaFixture.descriptor(new RaftGroupId(1), "orders", 0));
         RemoteSegment segment = new RemoteSegment(new SegmentExtent(0, 10, 100, 1, 2), 3, 4, 5, 6);
-        var saved = new PartitionStateStore.Saved(9, List.of()).withRemote(RemoteSegments.of(List.of(segment), 0));
-        LocalDeletion deletion = new LocalDeletion(log, new CommittedProducers(1, saved, _ -> null), this);
+        PartitionState state = new TestStates(1, new TieringSection()).state;
+        state.restore(new SavedState(9, RemoteSegments.of(List.of(segment), 0).toRows()));
+        LocalDeletion deletion = new LocalDeletion(log, state, this);
         deletion.onReported(20);
 
         assertFalse(deletion.poll());

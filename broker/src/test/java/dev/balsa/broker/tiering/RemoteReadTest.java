@@ -1,18 +1,20 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.fetch.Isolation;
-import dev.balsa.broker.partition.fetch.TimestampMatch;
-import dev.balsa.broker.partition.fetch.ReadOutcome;
-import dev.balsa.broker.partition.fetch.ReadPreference;
-import dev.balsa.broker.partition.fetch.ReadRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadPreference;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.RemoteRecords;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.broker.testing.Batches;
@@ -171,13 +173,13 @@ class RemoteReadTest {
         assertEquals(2, readUpTo(0, 2));
         assertFails(ErrorReason.OBJECT_CORRUPT, 2);
         assertEquals(5, readUpTo(3, 5));
-        assertTrue(reader.corruptObject(2).contains(logKey(0)));
-        assertEquals("", reader.corruptObject(3));
+        assertTrue(reader.corruptObject(2).orElseThrow().message().contains(logKey(0)));
+        assertEquals(Optional.empty(), reader.corruptObject(3));
 
         store.corrupt(logKey(0), 250_000);
         fixture.clock.advanceMs(1_000);
         assertEquals(5, readUpTo(0, 5));
-        assertEquals("", reader.corruptObject(0));
+        assertEquals(Optional.empty(), reader.corruptObject(0));
     }
 
     @Test
@@ -185,14 +187,14 @@ class RemoteReadTest {
         upload(batches(5, 100_000), MIB);
         store.corrupt(logKey(0), 250_000);
         assertFails(ErrorReason.OBJECT_CORRUPT, 2);
-        assertTrue(reportLater().contains(logKey(0)));
+        assertTrue(reportLater().orElseThrow().message().contains(logKey(0)));
         store.corrupt(logKey(0), 250_000);
-        assertEquals("", reportLater());
+        assertEquals(Optional.empty(), reportLater());
     }
 
-    private String reportLater() {
+    private Optional<Failure> reportLater() {
         fixture.clock.advanceMs(10_000);
-        assertTrue(reader.corruptObject(0).contains(logKey(0)));
+        assertTrue(reader.corruptObject(0).orElseThrow().message().contains(logKey(0)));
         objects.step();
         return reader.corruptObject(0);
     }
@@ -241,7 +243,7 @@ class RemoteReadTest {
         assertEquals(
                 ErrorReason.OFFSET_OUT_OF_RANGE,
                 fixture.read(0).get(ReadOutcome.Failed.class).failure().reason());
-        assertEquals("", fixture.replica.corruptObject());
+        assertEquals(Optional.empty(), ReplicaTiering.of(fixture.replica).corruptObject());
     }
 
     @Test
@@ -318,7 +320,7 @@ class RemoteReadTest {
         long offset = fromOffset;
         int steps = 0;
         while (offset < toOffset) {
-            RemoteReader.Read read = reader.read(from(offset), Long.MAX_VALUE, request(offset), MIB);
+            RemoteRecords.Read read = reader.read(from(offset), Long.MAX_VALUE, request(offset), MIB);
             while (read.download() != null && !read.download().isDone()) {
                 assertTrue(++steps < 1_000, "no progress");
                 objects.step();

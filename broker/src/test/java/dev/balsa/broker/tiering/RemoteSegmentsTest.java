@@ -1,28 +1,23 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.broker.partition.state.RowChanges;
-import dev.balsa.broker.partition.state.PartitionStateStore;
-import dev.balsa.broker.partition.state.PartitionSnapshotCodec;
-import dev.balsa.broker.partition.state.CompactionState;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
+import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.TestStates;
 import dev.balsa.broker.testing.MemoryPartitionStates;
-import dev.balsa.log.RemoteSegment;
-import dev.balsa.log.SegmentExtent;
 import dev.balsa.broker.tiering.TieredPayload.Disabled;
 import dev.balsa.broker.tiering.TieredPayload.Released;
 import dev.balsa.broker.tiering.TieredPayload.Uploaded;
-import dev.balsa.raft.RaftGroupId;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class RemoteSegmentsTest {
-    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final RemoteSegments TWO =
             RemoteSegments.NONE.after(new Uploaded(5, segment(0, 10))).after(new Uploaded(5, segment(10, 20)));
 
@@ -71,7 +66,11 @@ class RemoteSegmentsTest {
     @Test
     void onlyTheDifferenceIsSaved() {
         RemoteSegments next = TWO.startingAt(12).after(new Uploaded(12, segment(20, 30)));
-        assertEquals(new RowChanges<>(List.of(segment(20, 30)), List.of(10L)), next.changesSince(TWO));
+        assertEquals(
+                List.of("10 removed", "30", "0"),
+                next.changesSince(TWO).stream()
+                        .map(row -> row.key() + (row.isRemoval() ? " removed" : ""))
+                        .toList());
     }
 
     @Test
@@ -92,21 +91,11 @@ class RemoteSegmentsTest {
                                 default -> new Uploaded(start, segment(end, end + 1 + random.nextInt(3)));
                             });
             if (random.nextInt(4) == 0) {
-                store.save(
-                        GROUP,
-                        new PartitionStateStore.Change(
-                                index,
-                                RowChanges.of(List.of()),
-                                RowChanges.of(List.of()),
-                                CompactionState.NONE,
-                                saved,
-                                state,
-                                /* queues= */ null),
-                        () -> {});
+                store.save(TestStates.GROUP, new SavedState(index, state.changesSince(saved)), () -> {});
                 saved = state;
-                Saved loaded = store.load(GROUP);
-                assertEquals(state, loaded.remote());
-                assertEquals(loaded, PartitionSnapshotCodec.decode(() -> PartitionSnapshotCodec.encode(loaded), _ -> {}));
+                SavedState loaded = store.load(TestStates.GROUP);
+                assertEquals(state, RemoteSegments.of(loaded));
+                assertEquals(state, RemoteSegments.of(TestStates.transferred(loaded)));
             }
         }
     }

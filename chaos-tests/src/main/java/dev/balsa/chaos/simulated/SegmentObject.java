@@ -4,6 +4,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.tiering.ReplicaTiering;
 import dev.balsa.client.TopicPartition;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,7 +37,7 @@ record SegmentObject(TopicPartition partition, String logKey, String indexKey, l
         List<SegmentObject> listed = new ArrayList<>();
         for (PartitionReplica replica : newest.values()) {
             ObjectKeys keys = SimulatedMachine.objectKeys(machines);
-            RemoteSegments remote = replica.remoteSegments();
+            RemoteSegments remote = ReplicaTiering.of(replica).segments();
             int number = replica.partition().partition();
             remote.segments()
                     .forEach(segment -> listed.add(new SegmentObject(

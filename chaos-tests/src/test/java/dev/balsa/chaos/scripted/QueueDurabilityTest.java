@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.backup.partition.PartitionCaptures;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.Backup;
@@ -342,8 +343,8 @@ class QueueDurabilityTest {
     }
 
     private boolean hasQueueState(TieredTopic of, int id) {
-        Future<Boolean> response =
-                of.replica(id).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
+        Future<Boolean> response = PartitionCaptures.hasQueueState(
+                of.replica(id), cluster.elapsed().plusSeconds(5).toNanos());
         cluster.await("the replica responds", response::isDone);
         return response.resultNow();
     }

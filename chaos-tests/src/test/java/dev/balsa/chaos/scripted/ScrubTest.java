@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.tiering.ReplicaTiering;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
 import dev.balsa.proto.v1.Backup;
@@ -113,7 +114,7 @@ class ScrubTest {
         start(1, Map.of());
         String lost = topic.objects(".log").get(1);
         store.lose(lost);
-        topic.replica(1).replaceRemoteSegment(2);
+        ReplicaTiering.of(topic.replica(1)).replace(2);
 
         String withoutUploadId = lost.substring(0, lost.lastIndexOf('-'));
         cluster.eventually(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.tiering.ReplicaTiering;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
@@ -204,7 +205,8 @@ class TieringTest {
         topic.fillTo(3);
         topic.awaitLocalStart(2);
         topic.restartWithoutStateAndSnapshots(1);
-        cluster.eventually(() -> assertTrue(topic.replica(1).corruptObject().contains("has lost its state")));
+        cluster.eventually(() -> assertTrue(
+                ReplicaTiering.of(topic.replica(1)).corruptObject().toString().contains("has lost its state")));
         // Broker 1 has to lead, since only it and broker 2 have the last record. It then yields.
         topic.alter(Map.of("local.retention.bytes", "-2"));
         topic.moveLeaderTo(2);

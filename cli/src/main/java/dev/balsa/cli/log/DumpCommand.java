@@ -3,7 +3,6 @@ package dev.balsa.cli.log;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.state.MarkerPayload;
-import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
@@ -18,12 +17,10 @@ import dev.balsa.common.record.RecordReader;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.compaction.PrefixInspection;
-import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntry;
-import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.store.StoreInspection;
@@ -36,7 +33,6 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -51,19 +47,6 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example:", "  balsa log dump /var/lib/balsa --partition logs-0 --entries"})
 final class DumpCommand implements Callable<Integer> {
-    private static final Map<EntryKind, String> KIND_NAMES = Map.of(
-            ControlKinds.ROLL,
-            "ROLL",
-            ControlKinds.LOG_START,
-            "LOG_START",
-            ControlKinds.MARKER,
-            "MARKER",
-            ControlKinds.COMPACT,
-            "COMPACT",
-            TieredPayload.KIND,
-            "TIERED",
-            QueuePayload.KIND,
-            "QUEUE");
 
     private static final int MAX_BUFFERED_CHARS = 64 << 10;
 
@@ -254,11 +237,12 @@ final class DumpCommand implements Callable<Integer> {
         print(
                 "entry",
                 Json.object(
-                        Json.of("kind", name(entry.kind())),
+                        Json.of("kind", EntryKindNames.of(entry.kind())),
                         entry,
                         Json.of("position", position, "marker", MarkerPayload.decode(stored))),
                 "    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
-                        + name(entry.kind()) + " offset " + entry.baseOffset() + " records " + entry.recordCount()
+                        + EntryKindNames.of(entry.kind()) + " offset " + entry.baseOffset() + " records "
+                        + entry.recordCount()
                         + " bytes "
                         + entry.lengthBytes() + " appended " + entry.appendTimeMs()
                         + marker(MarkerPayload.decode(stored)));
@@ -355,9 +339,5 @@ final class DumpCommand implements Callable<Integer> {
             }
         }
         terminal.out().print(text);
-    }
-
-    private static String name(EntryKind kind) {
-        return KIND_NAMES.getOrDefault(kind, kind.toString());
     }
 }

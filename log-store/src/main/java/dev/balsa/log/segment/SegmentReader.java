@@ -20,7 +20,9 @@ import java.util.function.Supplier;
 final class SegmentReader {
     private static final long NO_OFFSET = -1;
 
-    /** A read of records ends in a run of progress entries of this size. The next one skips the rest through the index. */
+    /**
+     * A read of records ends in a run of progress entries of this size. The next one skips the rest through the index.
+     */
     private static final int MAX_PROGRESS_RUN_BYTES = 16 << 10;
 
     private final SegmentDirectory directory;

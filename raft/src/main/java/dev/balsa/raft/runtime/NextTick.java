@@ -12,4 +12,12 @@ package dev.balsa.raft.runtime;
 public record NextTick(long delayNanos, boolean isIdle, boolean isPolled) {
     /** The listener needs every tick. */
     public static final NextTick NOW = new NextTick(0, false, false);
+
+    /** The listener has nothing to do until the next event. */
+    public static final NextTick NEVER = new NextTick(Long.MAX_VALUE, true, false);
+
+    /** Combines the needs of two parts of a listener. */
+    public NextTick and(NextTick other) {
+        return new NextTick(Math.min(delayNanos, other.delayNanos), isIdle && other.isIdle, isPolled || other.isPolled);
+    }
 }

@@ -25,8 +25,7 @@ public final class PartitionBackups {
      */
     public static List<Copy> tieredObjects(PartitionBackup backup, ObjectKeys keys, UUID topicId, int partition)
             throws IOException {
-        List<StoredObject> targets =
-                objectsOf(CapturedState.decode(backup.getState()::newInput).remote(), keys, topicId, partition);
+        List<StoredObject> targets = objectsOf(CapturedState.decode(backup).remote(), keys, topicId, partition);
         return IntStream.range(0, targets.size())
                 .mapToObj(i -> new Copy(backup.getObjects(i), targets.get(i)))
                 .toList();

@@ -3,11 +3,13 @@ package dev.balsa.broker.backup.partition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.ReplicaContext;
 import dev.balsa.broker.partition.fetch.LogBoundary;
 import dev.balsa.broker.partition.fetch.ReadPath;
-import dev.balsa.broker.partition.state.CommittedProducers;
-import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.queue.state.SavedQueues;
+import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.tiering.TieringSection;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.LogPin;
@@ -39,18 +41,15 @@ public record PartitionCapture(
      *     records that it has only there, so the capture takes those that are still local from the log.
      * @throws FailureException if this replica lacks records
      */
-    static PartitionCapture of(
-            PartitionLog log,
-            CommittedProducers producers,
-            int term,
-            ReadPath reads,
-            SavedQueues queues,
-            boolean isTiered)
-            throws FailureException {
+    static PartitionCapture of(ReplicaContext replica, SavedQueues queues, boolean isTiered) throws FailureException {
+        PartitionLog log = replica.log();
+        ReadPath reads = replica.reads();
+        PartitionState applied = replica.state();
+        TieringSection tiering = applied.section(TieringSection.class);
         long endOffset = reads.highWatermark();
         // The segments, and with them the log start, can be ahead of the applied entries.
         long startOffset = Math.min(reads.startOffset(), endOffset);
-        if (log.missingCompactedOffset() > 0 || producers.remote().lostOffset() > startOffset) {
+        if (log.missingCompactedOffset() > 0 || tiering.remote().lostOffset() > startOffset) {
             throw Failure.of(
                             ErrorReason.NO_LEADER,
                             "the leader of " + id(log)
@@ -65,21 +64,21 @@ public record PartitionCapture(
                                     + " `balsa topic delete-records --before " + startOffset + "`")
                     .toException();
         }
-        producers.onCompacted(log.compacted().endOffset());
-        RemoteSegments remote = producers.remote();
+        applied.onCompacted(log.compacted().endOffset());
+        RemoteSegments remote = tiering.remote();
         long localOffset = Math.max(remote.localStartOffset(), reads.offsetOf(LogBoundary.LOCAL_START));
         int onlyRemote =
                 localOffset <= startOffset ? 0 : remote.before(localOffset - 1).size() + 1;
         List<RemoteSegment> segments = isTiered
                 ? remote.segments()
                 : remote.segments().stream().limit(onlyRemote).toList();
-        CapturedState state = CapturedState.of(producers, RemoteSegments.of(segments, startOffset), queues);
+        CapturedState state = CapturedState.of(applied, RemoteSegments.of(segments, startOffset), queues);
         LogPin pin = log.pin(Math.max(startOffset, state.remote().endOffset()));
         return new PartitionCapture(
                 log,
                 pin,
-                new EntryId(producers.appliedIndex(), term),
-                producers.lastAppendTimeMs(),
+                new EntryId(applied.appliedIndex(), replica.leadership().term()),
+                applied.producers().lastAppendTimeMs(),
                 startOffset,
                 endOffset,
                 state);

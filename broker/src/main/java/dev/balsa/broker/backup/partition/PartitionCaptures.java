@@ -5,6 +5,8 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.queue.leader.PartitionQueues;
+import dev.balsa.broker.queue.state.QueueSection;
 import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.schedule.BackgroundScheduler;
@@ -16,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -104,11 +107,31 @@ public final class PartitionCaptures {
                             .toException());
         }
         Cut cut = open(cutId, leaseMs);
-        return replica.capture(queues, isTiered, scheduler.nanos() + BARRIER_NANOS)
+        return replica.afterBarrier(
+                        scheduler.nanos() + BARRIER_NANOS, context -> PartitionCapture.of(context, queues, isTiered))
                 .thenApply(capture -> {
                     hold(cut, capture);
                     return capture.estimateBytes();
                 });
+    }
+
+    /** Tells whether a backup has to {@link #captureQueues}. Fails like a linearizable read. */
+    public static CompletableFuture<Boolean> hasQueueState(PartitionReplica replica, long deadlineNanos) {
+        return replica.afterBarrier(deadlineNanos, context -> {
+            QueueSection queues = context.state().section(QueueSection.class);
+            return queues.hasQueues() || queues.lostOffset() > 0;
+        });
+    }
+
+    /** Fails like a linearizable read, or if the replica has lost the state of its queues. */
+    public static CompletableFuture<SavedQueues> captureQueues(PartitionReplica replica, long deadlineNanos) {
+        return replica.afterBarrier(deadlineNanos, context -> {
+            Optional<Failure> loss = PartitionQueues.of(replica).lostState();
+            if (loss.isPresent()) {
+                throw loss.get().toException();
+            }
+            return context.state().section(QueueSection.class).encode();
+        });
     }
 
     private synchronized Cut open(String cutId, long leaseMs) {

@@ -2,6 +2,7 @@ package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.partition.state.PartitionSnapshotCodec;
 import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.proto.internal.v1.BackupChunk;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRestore implements AutoCloseable {
     private final PartitionLog log;
-    private final PartitionStateStore producers;
+    private final PartitionStateStore states;
     private final StoredObject description;
     private final Configuration voters;
     private @Nullable RestoredLog restored;
@@ -39,10 +40,9 @@ public final class ReplicaRestore implements AutoCloseable {
     private long doneBytes;
     private boolean isComplete;
 
-    public ReplicaRestore(
-            PartitionLog log, PartitionStateStore producers, RestoreSource source, List<ReplicaId> voters) {
+    public ReplicaRestore(PartitionLog log, PartitionStateStore states, RestoreSource source, List<ReplicaId> voters) {
         this.log = log;
-        this.producers = producers;
+        this.states = states;
         this.description = StoredObjects.reference(source.key(), source.sizeBytes(), source.checksum());
         this.voters = Configuration.ofVoters(voters);
         this.lastIndex = log.peekRecovered().lastIndex();
@@ -139,7 +139,7 @@ public final class ReplicaRestore implements AutoCloseable {
         PartitionBackup backup = target.backup();
         SnapshotMetadata snapshot = null;
         if (lastIndex == 0) {
-            producers.replace(log.descriptor().group(), CapturedState.decode(backup.getState()::newInput));
+            states.replace(log.descriptor().group(), PartitionSnapshotCodec.decode(backup.getState()::newInput));
             snapshot = target.snapshot();
         }
         HardState hardState = term < backup.getTerm() ? new HardState(backup.getTerm(), null) : null;

@@ -1,7 +1,8 @@
 package dev.balsa.broker.backup.partition;
 
-import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.backup.partition.RestoreProgress.Cause;
+import dev.balsa.broker.cluster.replica.LifecycleDependencies;
+import dev.balsa.broker.cluster.replica.ReplicaInitializer;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -48,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * starts when its log is complete, or as it is once the partition has no restore source. Worker thread only, unless
  * noted.
  */
-final class RestoreQueue {
+public final class RestoreQueue implements ReplicaInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreQueue.class);
 
     private static final int MAX_ACTIVE = 16;
@@ -61,13 +62,9 @@ final class RestoreQueue {
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Starts the Raft group of a replica. */
-    interface Starter {
-        void start(PartitionLog log, PartitionImage partition) throws IOException;
-    }
-
     private static final class Waiting {
         final PartitionLog log;
+        final Starter starter;
 
         @Nullable
         ReplicaRestore restore;
@@ -80,14 +77,15 @@ final class RestoreQueue {
         int repeats;
         Runnable whenWritten = () -> {};
 
-        Waiting(PartitionLog log) {
+        Waiting(PartitionLog log, Starter starter) {
             this.log = log;
+            this.starter = starter;
         }
     }
 
     private final LifecycleDependencies dependencies;
     private final Supplier<MetadataImage> image;
-    private final Starter starter;
+    private final ObjectStorage objects;
     private final Map<RaftGroupId, Waiting> replicas = new ConcurrentSkipListMap<>();
     private final SequencedSet<Waiting> queued = new LinkedHashSet<>();
     private final SequencedSet<Waiting> active = new LinkedHashSet<>();
@@ -96,17 +94,18 @@ final class RestoreQueue {
     private long bufferedBytes;
     private volatile boolean isClosed;
 
-    RestoreQueue(LifecycleDependencies dependencies, Supplier<MetadataImage> image, Starter starter) {
+    public RestoreQueue(LifecycleDependencies dependencies, Supplier<MetadataImage> image, ObjectStorage objects) {
         this.dependencies = dependencies;
         this.image = image;
-        this.starter = starter;
+        this.objects = objects;
     }
 
     /**
      * Takes a replica that is not running if it may have to be restored. After a crash the metadata can lack its
      * partition for a while. Thread-safe.
      */
-    boolean offer(PartitionLog log) {
+    @Override
+    public boolean offer(PartitionLog log, Starter starter) {
         RecoveredLog recovered = log.peekRecovered();
         boolean hasMembers = !recovered.baseConfiguration().equals(Configuration.EMPTY)
                 || !recovered.configurations().isEmpty();
@@ -117,7 +116,7 @@ final class RestoreQueue {
                         && !assignment.partition().isUnchangedVoter(dependencies.self()))) {
             return false;
         }
-        replicas.put(log.descriptor().group(), new Waiting(log));
+        replicas.put(log.descriptor().group(), new Waiting(log, starter));
         return true;
     }
 
@@ -125,8 +124,8 @@ final class RestoreQueue {
         return partition.restoreSource().filter(_ -> partition.replicas().contains(dependencies.self()));
     }
 
-    /** Gives up a replica if it is here. {@code whenIdle} runs once no write to its log is in flight. */
-    void abandon(RaftGroupId group, Runnable whenIdle) {
+    @Override
+    public void abandon(RaftGroupId group, Runnable whenIdle) {
         Waiting replica = replicas.get(group);
         if (replica != null) {
             remove(replica);
@@ -138,20 +137,20 @@ final class RestoreQueue {
         }
     }
 
-    /** Thread-safe. */
-    List<RestoreProgress> progress() {
+    /** Returns the replicas that are being built from a backup, and are not running yet. Thread-safe. */
+    public List<RestoreProgress> progress() {
         return replicas.values().stream()
                 .flatMap(replica -> Stream.ofNullable(replica.progress))
                 .toList();
     }
 
-    /** Thread-safe. */
-    void close() {
+    @Override
+    public void close() {
         isClosed = true;
     }
 
-    /** Call it periodically. Thread-safe. */
-    void poll() {
+    @Override
+    public void poll() {
         if (!replicas.isEmpty() && isPollDue.compareAndSet(false, true)) {
             execute(() -> {
                 isPollDue.set(false);
@@ -209,7 +208,7 @@ final class RestoreQueue {
     private void start(Waiting replica, PartitionImage partition) {
         remove(replica);
         try {
-            starter.start(replica.log, partition);
+            replica.starter.start(replica.log, partition);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -277,11 +276,8 @@ final class RestoreQueue {
             replica.whenWritten.run();
         };
         StoredBackupJob job = image.get().backups().runningRestore().orElse(StoredBackupJob.getDefaultInstance());
-        boolean isStaged =
-                object.getKey().startsWith(dependencies.objects().keys().staging(job));
-        var _ = dependencies
-                .objects()
-                .read(
+        boolean isStaged = object.getKey().startsWith(objects.keys().staging(job));
+        var _ = objects.read(
                         ObjectStorage.Pool.BACKUP,
                         isStaged ? "" : job.getRestore().getSourceUrl(),
                         (source, _) -> StoredObjects.read(source, object))

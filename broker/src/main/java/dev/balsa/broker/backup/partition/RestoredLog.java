@@ -1,11 +1,11 @@
 package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.queue.state.QueuePayload;
+import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;

@@ -6,6 +6,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.LostRanges;
 import dev.balsa.broker.backup.NeededObject;
 import dev.balsa.broker.backup.ObjectRebuild;
+import dev.balsa.broker.backup.partition.CapturedState;
 import dev.balsa.broker.backup.partition.PartitionBackups;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
@@ -13,12 +14,10 @@ import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.state.AbortedChunk;
-import dev.balsa.broker.backup.partition.CapturedState;
 import dev.balsa.broker.partition.state.CompactionState;
-import dev.balsa.broker.partition.state.PartitionStateStore;
-import dev.balsa.broker.tiering.RemoteSegments;
-import dev.balsa.broker.queue.state.SavedQueues;
 import dev.balsa.broker.partition.state.TransactionState;
+import dev.balsa.broker.queue.state.SavedQueues;
+import dev.balsa.broker.tiering.RemoteSegments;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.proto.internal.v1.BackupChunk;
@@ -146,11 +145,10 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<Result> salvage(PartitionBackup backup, List<NeededObject> listed) {
-        record Decoded(PartitionStateStore.Saved state, List<NeededObject> objects) {}
-        return tasks.onStore(_ -> new Decoded(
-                        CapturedState.decode(backup.getState()::newInput), NeededObject.ofPartition(topic(), backup)))
+        record Decoded(CapturedState state, List<NeededObject> objects) {}
+        return tasks.onStore(_ -> new Decoded(CapturedState.decode(backup), NeededObject.ofPartition(topic(), backup)))
                 .thenCompose(decoded -> {
-                    PartitionStateStore.Saved state = decoded.state;
+                    CapturedState state = decoded.state;
                     boolean continues = !listed.isEmpty() && !state.compaction().isCompacted();
                     List<NeededObject> chunks = decoded.objects.stream()
                             .skip(2L * state.remote().segments().size())
@@ -309,10 +307,7 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<Result> continueThrough(
-            List<NeededObject> listed,
-            PartitionBackup backup,
-            PartitionStateStore.Saved state,
-            List<NeededObject> chunks) {
+            List<NeededObject> listed, PartitionBackup backup, CapturedState state, List<NeededObject> chunks) {
         isChanged = true;
         var replay = new TransactionReplay(
                 state.aborted(),
@@ -324,8 +319,7 @@ final class PartitionSalvage {
                 .thenCompose(continued -> finish(continued.build(), state, replay.aborted()));
     }
 
-    private CompletableFuture<Result> finish(
-            PartitionBackup backup, PartitionStateStore.Saved state, List<AbortedChunk> aborted) {
+    private CompletableFuture<Result> finish(PartitionBackup backup, CapturedState state, List<AbortedChunk> aborted) {
         PartitionBackup.Builder salvaged = backup.toBuilder().clearObjects();
         if (backup.hasPrefix()) {
             salvaged.setPrefix(Gaps.without(backup.getPrefix(), lostOfPrefix));

@@ -1,13 +1,13 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.partition.state.OpenTransaction;
-import dev.balsa.broker.partition.state.AbortedTransactions;
-import dev.balsa.broker.partition.state.TransactionState;
-import dev.balsa.broker.partition.state.MarkerPayload;
-import dev.balsa.broker.partition.state.AbortedRange;
-import dev.balsa.broker.partition.state.AbortedChunk;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.broker.partition.state.AbortedChunk;
+import dev.balsa.broker.partition.state.AbortedRange;
+import dev.balsa.broker.partition.state.AbortedTransactions;
+import dev.balsa.broker.partition.state.MarkerPayload;
+import dev.balsa.broker.partition.state.OpenTransaction;
+import dev.balsa.broker.partition.state.TransactionState;
+import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -36,14 +36,10 @@ public final class TransactionReplay {
                 return Optional.ofNullable(MarkerPayload.decode(entry))
                         .map(marker -> new Event(offset, marker.producerId(), marker.producerEpoch(), marker));
             }
-            try {
-                RecordBatch batch = RecordBatch.of(EntryFrame.payload(entry));
-                return batch.hasProducerId() && batch.isTransactional()
-                        ? Optional.of(new Event(offset, batch.producerId(), batch.producerEpoch(), null))
-                        : Optional.empty();
-            } catch (InvalidBatchException e) {
-                throw new IllegalStateException(entry + " passed its checksum but is not a record batch", e);
-            }
+            RecordBatch batch = WrittenBatch.idempotentBatch(entry);
+            return batch != null && batch.isTransactional()
+                    ? Optional.of(new Event(offset, batch.producerId(), batch.producerEpoch(), null))
+                    : Optional.empty();
         }
     }
 

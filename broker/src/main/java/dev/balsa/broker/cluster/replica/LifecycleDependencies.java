@@ -1,7 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
 import dev.balsa.broker.metadata.ImageStore;
-import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.state.PartitionStateStore;
@@ -35,7 +34,7 @@ public record LifecycleDependencies(
         PartitionStateStore producers,
         PartitionSettings partitionSettings,
         RaftSettings raftSettings,
-        ObjectStorage objects,
+
         MonotonicClock clock,
         Executor worker,
         BooleanSupplier isCaughtUp,

@@ -1,7 +1,5 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.broker.backup.partition.RestoreQueue;
-import dev.balsa.broker.backup.partition.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;
@@ -63,7 +61,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     private final LifecycleDependencies dependencies;
     private final ReplicaFactory partitions;
-    private final RestoreQueue restores;
+    private final ReplicaInitializer initializer;
     private final HaltRecovery halts;
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private final Object lock = new Object();
@@ -94,21 +92,16 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     /** Whether the state of a replica that was moved away may still be on disk. Worker thread only. */
     private boolean mayHaveStaleState;
 
-    public ReplicaLifecycle(LifecycleDependencies dependencies) {
+    public ReplicaLifecycle(LifecycleDependencies dependencies, ReplicaInitializer initializer) {
         this.dependencies = dependencies;
         this.partitions = new PartitionFactory(
                 dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
-        this.restores = new RestoreQueue(dependencies, () -> image, this::startRestored);
+        this.initializer = initializer;
         this.halts = new HaltRecovery(dependencies, () -> image, new HaltedReplicas());
     }
 
     public HaltRecovery halts() {
         return halts;
-    }
-
-    /** Returns the replicas that are being built from a backup, and are not running yet. Thread-safe. */
-    public List<RestoreProgress> restores() {
-        return restores.progress();
     }
 
     /**
@@ -164,14 +157,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     @Override
     public void close() {
         isClosing = true;
-        restores.close();
+        initializer.close();
         halts.close();
     }
 
     /** Retries deferred tasks. Call it periodically. */
     public void retry() {
         reportMissing();
-        restores.poll();
+        initializer.poll();
         halts.poll();
         schedule();
     }
@@ -303,7 +296,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         if (!(log instanceof PartitionLog partition)) {
             throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
         }
-        if (!restores.offer(partition)) {
+        if (!initializer.offer(partition, this::startRestored)) {
             factory(log)
                     .start(
                             partition,
@@ -342,7 +335,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     group,
                     new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
         }
-        restores.abandon(group, () -> factory(log).stop(group, () -> onStopped(group)));
+        initializer.abandon(group, () -> factory(log).stop(group, () -> onStopped(group)));
     }
 
     private void onStopped(RaftGroupId group) {

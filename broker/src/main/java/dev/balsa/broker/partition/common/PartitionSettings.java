@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.common;
 
+import java.util.concurrent.TimeUnit;
+
 /**
  * Limits of one partition.
  *
@@ -22,6 +24,12 @@ public record PartitionSettings(
         int maxFetchWaiters,
         int saveEveryEntries,
         long saveEveryNanos) {
+
+    /**
+     * How long a replica sleeps while one of its parts polls for something. It exceeds their poll intervals: a part is
+     * settled only after a tick in which it was due, and more frequent ticks might never find all parts due at once.
+     */
+    public static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
 
     public static final PartitionSettings DEFAULT = new PartitionSettings(
 

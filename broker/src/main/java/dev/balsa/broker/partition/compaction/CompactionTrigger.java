@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.partition.state.CompactionState;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
 import dev.balsa.broker.replication.retention.LogRetention;
@@ -23,26 +23,26 @@ public final class CompactionTrigger implements LogRetention.Compaction {
 
     private final RaftGroup group;
     private final PartitionLog log;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final EmptySegmentTime emptySegment = new EmptySegmentTime();
 
-    public CompactionTrigger(RaftGroup group, PartitionLog log, CommittedProducers producers) {
+    public CompactionTrigger(RaftGroup group, PartitionLog log, PartitionState state) {
         this.group = group;
         this.log = log;
-        this.producers = producers;
+        this.state = state;
     }
 
     @Override
     public Plan plan(RetentionPolicy policy, boolean hasExcessQueueState, ClusterTime time) {
-        CompactionState committed = producers.compaction();
+        CompactionState committed = state.compaction();
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
-        long appliedOffset = log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
+        long appliedOffset = log.segmentOffsetAt(Math.min(state.appliedIndex(), replicatedIndex()) + 1);
         CompactionPlan.Log view = new CompactionPlan.Log(
                 SegmentExtent.withPlausibleTimes(
                         emptySegment.correct(log.segmentExtents(), time), time.plausibleUntilMs()),
                 log.compacted().prefix(),
                 log.startOffset(),
-                Math.min(appliedOffset, producers.transactions().stableOffset(appliedOffset)));
+                Math.min(appliedOffset, state.transactions().stableOffset(appliedOffset)));
         CompactionPolicy options = policy.compaction();
         CompactionPlan plan = options == null
                 ? new CompactionPlan(false, committed.boundaryOffset(), committed.tombstoneOffset())

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.state.AbortedTransactions;
-import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.partition.state.CompactionState;
 import dev.balsa.broker.partition.state.PartitionSnapshots;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
@@ -36,7 +36,7 @@ public final class ReplicaCompaction implements CleanableReplica, PartitionSnaps
 
     private final RaftGroup group;
     private final PartitionLog log;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final LogCleaner cleaner;
     private final Supplier<Optional<RetentionPolicy>> policy;
 
@@ -53,33 +53,33 @@ public final class ReplicaCompaction implements CleanableReplica, PartitionSnaps
     public ReplicaCompaction(
             RaftGroup group,
             PartitionLog log,
-            CommittedProducers producers,
+            PartitionState state,
             LogCleaner cleaner,
             Supplier<Optional<RetentionPolicy>> policy) {
         this.group = group;
         this.log = log;
-        this.producers = producers;
+        this.state = state;
         this.cleaner = cleaner;
         this.policy = policy;
         this.recoveredIndex = log.storedIndex();
-        this.target = new Target(0, 0, 0, new Aborted(producers.transactions().aborted()));
+        this.target = new Target(0, 0, 0, new Aborted(state.transactions().aborted()));
     }
 
     /** Call it at startup and whenever the producer state, the leader or the configuration has changed. */
     public void update() {
-        producers.onCompacted(log.compacted().endOffset());
-        CompactionState state = producers.compaction();
-        if (isHalted || (!state.isCompacted() && whenFetched == null && !isSubmitted)) {
+        state.onCompacted(log.compacted().endOffset());
+        CompactionState committed = state.compaction();
+        if (isHalted || (!committed.isCompacted() && whenFetched == null && !isSubmitted)) {
             return;
         }
-        if (state.isCompacted()) {
-            log.requireCompacted(state.compactedOffset());
+        if (committed.isCompacted()) {
+            log.requireCompacted(committed.compactedOffset());
         }
         Target next = new Target(
-                state.boundaryOffset(),
-                state.tombstoneOffset(),
-                state.endOffset(),
-                new Aborted(producers.transactions().aborted()));
+                committed.boundaryOffset(),
+                committed.tombstoneOffset(),
+                committed.endOffset(),
+                new Aborted(state.transactions().aborted()));
         if (!isSubmitted || !next.equals(target)) {
             target = next;
             submit();
@@ -139,7 +139,7 @@ public final class ReplicaCompaction implements CleanableReplica, PartitionSnaps
     public void prepareToSend(SnapshotMetadata snapshot) throws IOException {
         update();
         boolean needsPrefix = AppendState.after(snapshot).nextOffset() > log.deletedOffset();
-        if ((needsPrefix && producers.appliedIndex() < recoveredIndex) || log.missingCompactedOffset() > 0) {
+        if ((needsPrefix && state.appliedIndex() < recoveredIndex) || log.missingCompactedOffset() > 0) {
             throw new IOException("the compacted records of " + group.id() + " are not available yet");
         }
     }

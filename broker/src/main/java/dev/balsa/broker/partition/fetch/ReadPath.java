@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.broker.tiering.RemoteReader;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -9,14 +8,12 @@ import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.state.AbortedBatches;
-import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.partition.state.OpenTransaction;
-import dev.balsa.broker.partition.state.ProducerListing;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateStore;
+import dev.balsa.broker.partition.state.ProducerListing;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
-import dev.balsa.log.RemoteSegment;
-import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
@@ -52,8 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class ReadPath {
     private static final Logger LOG = LoggerFactory.getLogger(ReadPath.class);
     private static final long THROTTLE_RETRY_MS = 100;
-    private static final int SEARCH_BYTES = 1 << 20;
-    private static final int MAX_SEARCHES = 3;
     /** Read at least this much where batches may be aborted, so that a small limit does not crawl through them. */
     private static final int MIN_SCAN_BYTES = 64 << 10;
 
@@ -63,7 +58,7 @@ public final class ReadPath {
     private final PartitionLeadership leadership;
     private final MonotonicClock clock;
     private final ReadPools coldReads;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final ReadBarriers barriers;
     private final FollowerReads followers;
     private final RecentOffsets recent = new RecentOffsets();
@@ -84,15 +79,14 @@ public final class ReadPath {
     /** The first local offset after the last snapshot, since the segments are reset asynchronously. */
     private long snapshotOffset;
 
-    /** Null until a tiered record is read. */
-    private volatile @Nullable RemoteReader remoteReader;
+    private RemoteRecords remote = RemoteRecords.NONE;
 
     public ReadPath(
             RaftGroup group,
             PartitionLog log,
             PartitionId partition,
             PartitionLeadership leadership,
-            CommittedProducers producers,
+            PartitionState state,
             PartitionSettings settings,
             MonotonicClock clock,
             ReadPools coldReads) {
@@ -100,15 +94,25 @@ public final class ReadPath {
         this.log = log;
         this.partition = partition;
         this.leadership = leadership;
-        this.producers = producers;
+        this.state = state;
         this.clock = clock;
         this.coldReads = coldReads;
         this.barriers = new ReadBarriers(group, clock, () -> appliedIndex);
         this.settings = settings;
         this.highWatermark = log.storedOffset();
         this.recoveredIndex = log.storedIndex();
-        this.appliedIndex = Math.min(producers.appliedIndex(), recoveredIndex);
+        this.appliedIndex = Math.min(state.appliedIndex(), recoveredIndex);
         this.followers = new FollowerReads(group, log);
+    }
+
+    /** Adds the source of the records before the local log. Call it before the first read. */
+    public void readRemoteFrom(RemoteRecords records) {
+        remote = records;
+    }
+
+    /** Whether this replica leads, and has applied all entries of its predecessors. */
+    public boolean hasAppliedOwnTerm() {
+        return leadership.isLeaderIn(appliedTerm);
     }
 
     public long highWatermark() {
@@ -118,8 +122,8 @@ public final class ReadPath {
     /**
      * Valid only while this replica may serve reads: until then, the transactions may be ahead of the reads or behind.
      */
-    private long lastStableOffset() {
-        return Math.max(startOffset(), producers.transactions().stableOffset(highWatermark));
+    long lastStableOffset() {
+        return Math.max(startOffset(), state.transactions().stableOffset(highWatermark));
     }
 
     /** The offset at which reads stop. */
@@ -129,7 +133,7 @@ public final class ReadPath {
 
     /** Offset of the oldest record. */
     public long startOffset() {
-        return Math.max(producers.remote().logStartOffset(localStartOffset()), committedStartOffset);
+        return Math.max(remote.logStartOffset(localStartOffset()), committedStartOffset);
     }
 
     /**
@@ -138,22 +142,21 @@ public final class ReadPath {
      */
     public boolean startsLate() {
         long deletedOffset = Math.max(committedStartOffset, log.deletedOffset());
-        long movedOffset =
-                Math.max(producers.remote().endOffset(), log.compacted().endOffset());
+        long movedOffset = Math.max(remote.endOffset(), log.compacted().endOffset());
         return localStartOffset() > Math.max(deletedOffset, movedOffset);
     }
 
-    private long localStartOffset() {
+    long localStartOffset() {
         return Math.max(log.startOffset(), snapshotOffset);
     }
 
     /** Whether this replica has the record only in the object store. */
-    private boolean isRemote(long offset) {
-        return offset < producers.remote().endOffset() && offset < localStartOffset();
+    boolean isRemote(long offset) {
+        return offset < remote.endOffset() && offset < localStartOffset();
     }
 
     public long offsetOf(LogBoundary boundary) {
-        long tieredEnd = producers.remote().endOffset();
+        long tieredEnd = remote.endOffset();
         return switch (boundary) {
             case START -> startOffset();
             case LOCAL_START -> Math.max(startOffset(), localStartOffset());
@@ -164,14 +167,7 @@ public final class ReadPath {
 
     /** Estimates the append time of a record that is only in the object store, without reading it. */
     public OptionalLong remoteAppendTimeMs(long offset) {
-        RemoteSegment segment = isRemote(offset) ? producers.remote().find(offset) : null;
-        if (segment == null) {
-            return OptionalLong.empty();
-        }
-        SegmentExtent extent = segment.extent();
-        double fraction = (double) (offset - extent.baseOffset()) / (extent.nextOffset() - extent.baseOffset());
-        return OptionalLong.of(extent.firstAppendTimeMs()
-                + (long) (fraction * (double) (extent.lastAppendTimeMs() - extent.firstAppendTimeMs())));
+        return isRemote(offset) ? remote.appendTimeMs(offset) : OptionalLong.empty();
     }
 
     /** Reports when the first record from an offset on was appended; empty if there is none or it cannot be read. */
@@ -202,16 +198,9 @@ public final class ReadPath {
         }
     }
 
-    /** Describes why reads of the object store keep failing, or returns an empty string. Thread-safe. */
-    public String failingRemoteRead(long logStartOffset) {
-        RemoteReader reader = remoteReader;
-        return reader == null ? "" : reader.failingRead(logStartOffset);
-    }
-
-    /** Describes a missing or corrupt object that a read has met, or returns an empty string. Thread-safe. */
-    public String corruptObject(long logStartOffset) {
-        RemoteReader reader = remoteReader;
-        return reader == null ? "" : reader.corruptObject(logStartOffset);
+    /** The last entry that reads see. */
+    long appliedIndex() {
+        return appliedIndex;
     }
 
     int waiterCount() {
@@ -259,8 +248,6 @@ public final class ReadPath {
     /** Also wakes the readers of a follower, since their leader epoch may have ended. */
     public void onRoleChanged() {
         followers.onRoleChanged(leadership.isLeader());
-        // Only a replica that gets reads would learn that a corrupt object has been replaced.
-        remoteReader = null;
         waiters.wakeAll();
     }
 
@@ -368,7 +355,7 @@ public final class ReadPath {
     }
 
     public void openTransactions(Consumer<List<OpenTransaction>> found, Consumer<Failure> failed) {
-        bounds(_ -> found.accept(producers.transactions().open()), failed);
+        bounds(_ -> found.accept(state.transactions().open()), failed);
     }
 
     public void listProducers(
@@ -383,7 +370,7 @@ public final class ReadPath {
             Callbacks.complete(failed, rejection);
             return;
         }
-        ProducerListing listing = producers.list(maxIdle);
+        ProducerListing listing = state.producers().list(maxIdle);
         if (listing.needsStore()) {
             inBackground(
                     () -> listing.complete(store, group.id()),
@@ -412,7 +399,15 @@ public final class ReadPath {
             Consumer<Optional<TimestampMatch>> found,
             Consumer<Failure> failed,
             Runnable onDownload) {
-        new TimestampSearch(timestampMs, isolation, found, failed, onDownload).start();
+        new TimestampSearch(
+                        this,
+                        group,
+                        log,
+                        leadership,
+                        state,
+                        remote,
+                        new TimestampSearch.Query(timestampMs, isolation, found, failed, onDownload))
+                .start();
     }
 
     /** Finds the first record with the largest timestamp. */
@@ -423,13 +418,10 @@ public final class ReadPath {
             Runnable onDownload) {
         long upperBoundMs = Math.max(
                 log.storedOffset() < highWatermark ? unstoredTimestampMs : -1, log.maxTimestampMs(startOffset()));
-        for (RemoteSegment segment : producers.remote().segments()) {
-            upperBoundMs = Math.max(upperBoundMs, segment.maxTimestampMs());
-        }
         new MaxTimestampSearch(
                         (timestampMs, done) -> offsetForTimestamp(timestampMs, isolation, done, failed, onDownload),
                         found)
-                .start(upperBoundMs);
+                .start(Math.max(upperBoundMs, remote.maxTimestampMs()));
     }
 
     /**
@@ -452,7 +444,7 @@ public final class ReadPath {
 
     private boolean isCompacted(ReadRequest request) {
         return request.offset()
-                < Math.max(log.compacted().endOffset(), producers.compaction().compactedOffset());
+                < Math.max(log.compacted().endOffset(), state.compaction().compactedOffset());
     }
 
     /** Whether compaction may have removed this record. The rest of the compacted prefix holds unchanged copies. */
@@ -460,7 +452,7 @@ public final class ReadPath {
         return offset
                 < Math.max(
                         log.compacted().prefix().cleanOffset(),
-                        producers.compaction().boundaryOffset());
+                        state.compaction().boundaryOffset());
     }
 
     /** Returns cached entries starting with the one that contains the offset, or none if it is not cached. */
@@ -479,13 +471,12 @@ public final class ReadPath {
 
     private boolean mayMeetAborted(ReadRequest request) {
         return request.isolation() == Isolation.READ_COMMITTED
-                && (request.offset() < producers.transactions().aborted().endOffset() || isCompacted(request));
+                && (request.offset() < state.transactions().aborted().endOffset() || isCompacted(request));
     }
 
     private void readRemote(ReadRequest request) {
         try {
-            RemoteReader.Read read = remoteReader(request.offset())
-                    .read(producers.remote().from(request.offset()), localStartOffset(), request, scanBytes(request));
+            RemoteRecords.Read read = remote.read(request, scanBytes(request), localStartOffset());
             if (read.download() == null) {
                 complete(request, StoredEntries.of(read.entries()));
             } else {
@@ -494,24 +485,6 @@ public final class ReadPath {
         } catch (FailureException e) {
             fail(request, e.failure());
         }
-    }
-
-    /** @throws FailureException if this replica does not know the segment with the offset */
-    private RemoteReader remoteReader(long offset) throws FailureException {
-        if (coldReads.remote() == null || producers.remote().find(offset) == null) {
-            throw Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "this broker has lost the list of the tiered segments of " + partition
-                                    + "; transfer the leadership to another replica, and replace this one")
-                    .withRetryAfterMs(THROTTLE_RETRY_MS)
-                    .toException();
-        }
-        RemoteReader reader = remoteReader;
-        if (reader == null) {
-            reader = new RemoteReader(coldReads.remote(), log.descriptor().topicId(), partition);
-            remoteReader = reader;
-        }
-        return reader;
     }
 
     private void readCold(ReadRequest request) {
@@ -591,8 +564,7 @@ public final class ReadPath {
     private void complete(ReadRequest request, StoredEntries entries, long minNextOffset) {
         long endOffset = endOffset(request.isolation());
         AbortedBatches aborted = mayMeetAborted(request) && !entries.list().isEmpty()
-                ? producers
-                        .transactions()
+                ? state.transactions()
                         .aborted()
                         .between(
                                 request.offset(),
@@ -679,161 +651,12 @@ public final class ReadPath {
     }
 
     /**
-     * Searches the object store, the segments, and then the entries that were not yet in segments when the attempt
-     * began. The scans run on the cold-read pool and all other steps on the event loop. An attempt is repeated if
-     * records were deleted, also only locally, or evicted from memory meanwhile.
-     */
-    private final class TimestampSearch {
-        private final long timestampMs;
-        private final Isolation isolation;
-        private final Consumer<Optional<TimestampMatch>> found;
-        private final Consumer<Failure> failed;
-        private final Runnable onDownload;
-        private long fromOffset;
-        private int attempts;
-
-        TimestampSearch(
-                long timestampMs,
-                Isolation isolation,
-                Consumer<Optional<TimestampMatch>> found,
-                Consumer<Failure> failed,
-                Runnable onDownload) {
-            this.onDownload = onDownload;
-            this.timestampMs = timestampMs;
-            this.isolation = isolation;
-            this.found = found;
-            this.failed = failed;
-        }
-
-        void start() {
-            Failure rejection = ++attempts > MAX_SEARCHES ? tooManyColdReads() : checkReadable();
-            if (rejection != null) {
-                Callbacks.complete(failed, rejection);
-                return;
-            }
-            long startOffset = Math.max(fromOffset, startOffset());
-            TimestampScan scan = isolation == Isolation.READ_COMMITTED
-                    ? new TimestampScan(
-                            timestampMs,
-                            startOffset,
-                            lastStableOffset(),
-                            producers.transactions().aborted())
-                    : new TimestampScan(timestampMs, startOffset, Long.MAX_VALUE, null);
-            if (isRemote(startOffset)) {
-                searchRemote(scan);
-            } else {
-                inBackground(
-                        () -> scan.inSegments(log),
-                        stored -> onLocalSegments(scan, stored),
-                        e -> onError(scan, e),
-                        failed);
-            }
-        }
-
-        private void searchRemote(TimestampScan scan) {
-            RemoteReader reader;
-            try {
-                reader = remoteReader(scan.fromOffset());
-            } catch (FailureException e) {
-                Callbacks.complete(failed, e.failure());
-                return;
-            }
-            long localOffset = localStartOffset();
-            for (RemoteSegment segment : producers.remote().from(scan.fromOffset())) {
-                long offset = Math.max(scan.fromOffset(), segment.extent().baseOffset());
-                if (segment.maxTimestampMs() >= timestampMs && offset < Math.min(localOffset, scan.stableOffset())) {
-                    var _ = reader.search(segment, scan, coldReads.general(), onDownload)
-                            .whenComplete((progress, thrown) -> group.execute(() -> {
-                                if (thrown == null) {
-                                    onSegments(scan, progress);
-                                } else if (offset < startOffset() || !leadership.isLeader()) {
-                                    start();
-                                } else {
-                                    Callbacks.complete(
-                                            failed,
-                                            reader.failure(
-                                                    segment,
-                                                    offset,
-                                                    thrown,
-                                                    () -> reader.search(segment, scan, coldReads.general(), () -> {})));
-                                }
-                            }));
-                    return;
-                }
-            }
-            fromOffset = localOffset;
-            attempts--;
-            start();
-        }
-
-        private void onLocalSegments(TimestampScan scan, TimestampScan.Progress stored) {
-            if (isRemote(scan.fromOffset())) {
-                start();
-            } else {
-                onSegments(scan, stored);
-            }
-        }
-
-        private void onSegments(TimestampScan scan, TimestampScan.Progress stored) {
-            if (stored.match().isPresent()) {
-                finish(scan, stored.match());
-            } else if (stored.resumeOffset() >= 0) {
-                fromOffset = stored.resumeOffset();
-                attempts = 0;
-                start();
-            } else {
-                candidatesInMemory(scan, stored.storedIndex() + 1)
-                        .ifPresentOrElse(candidates -> scanMemory(scan, candidates), this::start);
-            }
-        }
-
-        private void scanMemory(TimestampScan scan, List<Entry> candidates) {
-            inBackground(() -> scan.inEntries(candidates), match -> finish(scan, match), e -> onError(scan, e), failed);
-        }
-
-        private void finish(TimestampScan scan, Optional<TimestampMatch> match) {
-            if (scan.fromOffset() < startOffset()) {
-                start();
-            } else {
-                // The last stable offset may lie inside a batch if the log start offset does.
-                long endOffset = Math.min(highWatermark, scan.stableOffset());
-                Callbacks.complete(found, match.filter(record -> record.offset() < endOffset));
-            }
-        }
-
-        private void onError(TimestampScan scan, Exception problem) {
-            // A stopped replica has closed its segments, which is no sign of corruption. The retry reports the stop.
-            if (scan.fromOffset() < startOffset() || isRemote(scan.fromOffset()) || leadership.isHalted()) {
-                start();
-            } else {
-                Callbacks.complete(failed, unreadable(problem));
-            }
-        }
-    }
-
-    /** @return empty if some entries from {@code fromIndex} on were evicted from memory meanwhile */
-    private Optional<List<Entry>> candidatesInMemory(TimestampScan scan, long fromIndex) {
-        List<Entry> candidates = new ArrayList<>();
-        long index = fromIndex;
-        while (index <= appliedIndex) {
-            List<Entry> entries = group.inMemory(index, appliedIndex, SEARCH_BYTES);
-            if (entries.isEmpty()) {
-                return Optional.empty();
-            }
-            entries.stream().filter(scan::isCandidate).forEach(candidates::add);
-            index = entries.getLast().index() + 1;
-        }
-        return Optional.of(candidates);
-    }
-
-    /**
      * Runs a blocking read on the cold-read pool. All callbacks run on the event loop.
      *
      * @param failed called if the read throws
      * @param rejected called if the pool is full
      */
-    private <T> void inBackground(
-            Callable<T> read, Consumer<T> done, Consumer<Exception> failed, Consumer<Failure> rejected) {
+    <T> void inBackground(Callable<T> read, Consumer<T> done, Consumer<Exception> failed, Consumer<Failure> rejected) {
         inBackground(coldReads.general(), read, done, failed, rejected);
     }
 
@@ -883,19 +706,19 @@ public final class ReadPath {
     private boolean mayServeAsFollower() {
         return !leadership.isLeader()
                 && !leadership.isHalted()
-                && appliedIndex >= Math.max(recoveredIndex, producers.appliedIndex())
+                && appliedIndex >= Math.max(recoveredIndex, state.appliedIndex())
                 && highWatermark >= log.compacted().endOffset()
                 && followers.isCurrent(appliedIndex, clock.nanos());
     }
 
     /** Returns the error that currently prevents reads, or null. */
-    private @Nullable Failure checkReadable() {
+    @Nullable
+    Failure checkReadable() {
         if (!leadership.isLeader()) {
             return leadership.notLeader();
         }
         // A leader may miss acknowledged writes until it has applied an entry of its own term.
-        boolean appliedOwnTerm = appliedTerm == leadership.term();
-        return appliedOwnTerm && group.mayServeReads(clock.nanos()) ? null : leadership.notYetReady();
+        return hasAppliedOwnTerm() && group.mayServeReads(clock.nanos()) ? null : leadership.notYetReady();
     }
 
     private static void fail(ReadRequest request, Failure failure) {
@@ -920,7 +743,7 @@ public final class ReadPath {
         return last.isEmpty() ? highWatermark : Math.max(highWatermark, EntryFrame.nextOffset(last.getFirst()));
     }
 
-    private Failure unreadable(Exception problem) {
+    Failure unreadable(Exception problem) {
         // A read that overlaps the deletion of its topic finds no file.
         if (!leadership.isHalted()) {
             LOG.error("{} cannot be read from segments", partition, problem);
@@ -945,7 +768,7 @@ public final class ReadPath {
         return throttled(settings.maxFetchWaiters() + " calls are waiting for records of " + partition + " already");
     }
 
-    private static Failure tooManyColdReads() {
+    static Failure tooManyColdReads() {
         return throttled("too many concurrent segment reads");
     }
 

@@ -1,9 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.log.PartitionLog;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking reads. Consumers that are far behind wait for the disk, so they have threads and a queue of their own.
@@ -11,18 +9,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
- * @param remote for tiered records; null if none can be read
  */
-public record ReadPools(
-        Executor general, Executor backlog, @Nullable RemoteCache remote, LargeReadTurn largeReads) {
+public record ReadPools(Executor general, Executor backlog, LargeReadTurn largeReads) {
     private static final long BACKLOG_BYTES = 4 << 20;
 
-    public ReadPools(Executor general, Executor backlog, @Nullable RemoteCache remote) {
-        this(general, backlog, remote, new LargeReadTurn());
-    }
-
     public ReadPools(Executor general, Executor backlog) {
-        this(general, backlog, null);
+        this(general, backlog, new LargeReadTurn());
     }
 
     /** Uses one executor for all reads. */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param stableOffset records from here on do not match
  * @param aborted records of these transactions do not match; null to find them too
  */
-record TimestampScan(
+public record TimestampScan(
         long timestampMs,
         long fromOffset,
         long stableOffset,
@@ -40,7 +40,7 @@ record TimestampScan(
      * @param resumeOffset where to continue an unfinished scan, or -1
      * @param storedIndex the last entry in segments when the scan began
      */
-    record Progress(Optional<TimestampMatch> match, long resumeOffset, long storedIndex) {}
+    public record Progress(Optional<TimestampMatch> match, long resumeOffset, long storedIndex) {}
 
     /** Reads the entry's header only. */
     boolean isCandidate(Entry entry) {
@@ -73,7 +73,7 @@ record TimestampScan(
     }
 
     /** Scans consecutive remote batches. */
-    Progress inBlock(List<StoredEntry> batches) {
+    public Progress inBlock(List<StoredEntry> batches) {
         Optional<TimestampMatch> match = batches.stream()
                 .filter(batch -> batch.header().maxTimestampMs() >= timestampMs)
                 .flatMap(batch -> inBatch(batch).stream())

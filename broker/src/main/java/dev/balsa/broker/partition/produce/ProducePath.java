@@ -8,23 +8,18 @@ import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.partition.state.MarkerPayload;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.ProducerBudget;
-import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.partition.state.WrittenBatch;
-import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.broker.tiering.TieredPayload;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
@@ -61,7 +56,7 @@ public final class ProducePath {
     private final PartitionLeadership leadership;
     private final ProducerDeduplicator deduplicator;
     private final TransactionGate gate;
-    private final CommittedProducers producers;
+    private final PartitionState state;
     private final PendingProduces pending;
     private final EndOffsetMismatches mismatches;
     private final LongSupplier highWatermark;
@@ -85,7 +80,7 @@ public final class ProducePath {
     public ProducePath(
             RaftGroup group,
             PartitionLeadership leadership,
-            CommittedProducers producers,
+            PartitionState state,
             PartitionSettings settings,
             MonotonicClock clock,
             LongSupplier logStartOffset,
@@ -98,10 +93,10 @@ public final class ProducePath {
         this.producerBudget = budgets.producers();
         this.group = group;
         this.leadership = leadership;
-        this.producers = producers;
-        this.deduplicator = new ProducerDeduplicator(producers);
+        this.state = state;
+        this.deduplicator = new ProducerDeduplicator(state.producers());
         this.gate = new TransactionGate(
-                producers,
+                state.producers(),
                 settings.maxOpenTransactions(),
                 abortedMemory,
                 group::execute,
@@ -146,10 +141,10 @@ public final class ProducePath {
     // Raft callbacks
 
     public void onBecomeLeader() {
-        if (group.status().lastIndex() < producers.appliedIndex()) {
+        if (group.status().lastIndex() < state.appliedIndex()) {
             // Committed entries are missing. Continuing would mistake new entries for applied ones and allow
             // duplicates.
-            throw new IllegalStateException("producer state is at index " + producers.appliedIndex()
+            throw new IllegalStateException("producer state is at index " + state.appliedIndex()
                     + ", but the log ends at " + group.status().lastIndex());
         }
         tailLoaded = false;
@@ -157,10 +152,9 @@ public final class ProducePath {
         requestFlush();
     }
 
-    public void onSnapshotInstalled(PartitionStateStore.Saved state) {
+    public void onStateReplaced() {
         tailLoaded = false;
         dropTail();
-        producers.restore(state);
     }
 
     public void onLeadershipLost() {
@@ -244,41 +238,21 @@ public final class ProducePath {
     }
 
     public void onCommitted(Entry entry) {
-        RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
-        if (batch != null && batch.hasProducerId()) {
-            deduplicator.onCommitted(
-                    batch.producerId(), batch.producerEpoch(), batch.isTransactional(), written(entry, batch));
+        RecordBatch batch = WrittenBatch.idempotentBatch(entry);
+        TransactionMarker marker = MarkerPayload.decode(entry);
+        long logStartOffset = ControlPayload.logStart(entry);
+        if (batch != null) {
+            deduplicator.onCommitted(batch.producerId(), entry.index());
             if (batch.isTransactional()) {
                 gate.onCommitted(batch.producerId(), entry.index());
             }
-        } else {
-            applyWithoutProducer(entry);
+        } else if (marker != null) {
+            gate.onCommitted(marker.producerId(), entry.index());
+        } else if (logStartOffset > 0 && state.transactions().stableOffset(logStartOffset) < logStartOffset) {
+            branches.mark(RareBranch.OPEN_TRANSACTION_TRIMMED);
         }
         pending.onCommitted(entry.index(), entry.term(), lost);
         markers.onCommitted(entry, lost);
-    }
-
-    private void applyWithoutProducer(Entry entry) {
-        long appendTimeMs = EntryFrame.appendTimeMs(entry);
-        TransactionMarker marker = MarkerPayload.decode(entry);
-        if (marker != null) {
-            producers.apply(marker, entry.index(), appendTimeMs, EntryFrame.nextOffset(entry));
-            gate.onCommitted(marker.producerId(), entry.index());
-        } else if (entry.kind() == ControlKinds.COMPACT) {
-            producers.applyCompaction(entry);
-        } else if (entry.kind() == TieredPayload.KIND) {
-            producers.applyTiered(entry);
-        } else if (entry.kind() == QueuePayload.KIND) {
-            producers.applyShare(entry);
-        } else if (entry.kind() == ControlKinds.LOG_START) {
-            long logStartOffset = ControlPayload.logStart(entry);
-            if (producers.transactions().stableOffset(logStartOffset) < logStartOffset) {
-                branches.mark(RareBranch.OPEN_TRANSACTION_TRIMMED);
-            }
-            producers.applyLogStart(entry.index(), appendTimeMs, logStartOffset);
-        } else {
-            producers.apply(entry.index(), appendTimeMs);
-        }
     }
 
     /** Called after each batch of committed entries. */
@@ -582,16 +556,16 @@ public final class ProducePath {
             return;
         }
         long lastIndex = group.status().lastIndex();
-        List<Entry> entries = inMemory(producers.appliedIndex() + 1, lastIndex);
-        if (producers.appliedIndex() + entries.size() < lastIndex) {
+        List<Entry> entries = inMemory(state.appliedIndex() + 1, lastIndex);
+        if (state.appliedIndex() + entries.size() < lastIndex) {
             return;
         }
         dropTail();
         for (Entry entry : entries) {
-            RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
-            if (batch != null && batch.hasProducerId()) {
+            RecordBatch batch = WrittenBatch.idempotentBatch(entry);
+            if (batch != null) {
                 branches.mark(RareBranch.UNCOMMITTED_BATCH_INHERITED);
-                deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
+                deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), WrittenBatch.of(entry, batch));
                 if (batch.isTransactional()) {
                     gate.onBatch(batch.producerId(), batch.producerEpoch(), BatchLocation.of(entry));
                 }
@@ -611,9 +585,7 @@ public final class ProducePath {
         if (!last.isEmpty()) {
             return OptionalLong.of(EntryFrame.nextOffset(last.getFirst()));
         }
-        return producers.appliedIndex() == lastIndex
-                ? OptionalLong.of(highWatermark.getAsLong())
-                : OptionalLong.empty();
+        return state.appliedIndex() == lastIndex ? OptionalLong.of(highWatermark.getAsLong()) : OptionalLong.empty();
     }
 
     private void dropTail() {
@@ -633,24 +605,5 @@ public final class ProducePath {
             next = part.getLast().index() + 1;
         }
         return found;
-    }
-
-    private static WrittenBatch written(Entry entry, RecordBatch batch) {
-        return new WrittenBatch(
-                batch.baseSequence(),
-                batch.lastSequence(),
-                EntryFrame.baseOffset(entry),
-                EntryFrame.appendTimeMs(entry),
-                entry.index(),
-                entry.term());
-    }
-
-    private static RecordBatch header(Entry entry) {
-        try {
-            return RecordBatch.of(EntryFrame.payload(entry));
-        } catch (InvalidBatchException e) {
-            throw new IllegalStateException(
-                    entry + " passed its checksum but is not a record batch: " + e.getMessage(), e);
-        }
     }
 }

@@ -115,8 +115,7 @@ final class ProducerDeduplicator {
     }
 
     /** A committed batch moves from the tail to the committed state. */
-    void onCommitted(long producerId, int epoch, boolean isTransactional, WrittenBatch batch) {
-        committed.apply(producerId, epoch, isTransactional, batch);
+    void onCommitted(long producerId, long index) {
         ArrayDeque<TailBatch> uncommitted = tail.get(producerId);
         if (uncommitted == null) {
             return;
@@ -124,7 +123,7 @@ final class ProducerDeduplicator {
         Iterator<TailBatch> oldestFirst = uncommitted.iterator();
         while (oldestFirst.hasNext()) {
             WrittenBatch written = oldestFirst.next().written();
-            if (written == null || written.index() > batch.index()) {
+            if (written == null || written.index() > index) {
                 break;
             }
             oldestFirst.remove();

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.state;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * of the previous range or 0, and its length.
  */
 public final class AbortedChunk {
+    private static final int TAG = 2;
     private static final byte FORMAT_VERSION = 1;
     private static final int KEY = 1;
     private static final int FIRST_OFFSET = KEY + 8;
@@ -75,7 +77,7 @@ public final class AbortedChunk {
         return bytes.length;
     }
 
-    void forEach(Consumer<AbortedRange> action) {
+    public void forEach(Consumer<AbortedRange> action) {
         ByteBuffer in = ByteBuffer.wrap(bytes).position(HEADER_BYTES);
         long producerId = 0;
         long endOffset = 0;
@@ -84,6 +86,19 @@ public final class AbortedChunk {
             endOffset += readVarint(in);
             action.accept(new AbortedRange(producerId, endOffset - readVarint(in), endOffset));
         }
+    }
+
+    public StateRow toRow() {
+        return new StateRow(TAG, key(), this::encode);
+    }
+
+    static StateRow removal(long key) {
+        return StateRow.removal(TAG, key);
+    }
+
+    /** @throws IllegalArgumentException if a row is malformed */
+    public static List<AbortedChunk> allOf(SavedState saved) {
+        return saved.table(TAG).map(row -> decode(row.value())).toList();
     }
 
     public byte[] encode() {

@@ -20,7 +20,7 @@ public final class AbortedTransactions {
     private long sizeBytes;
     private long endOffset;
 
-    AbortedTransactions(List<AbortedChunk> saved) {
+    public AbortedTransactions(List<AbortedChunk> saved) {
         saved.forEach(this::put);
         changed.clear();
     }
@@ -56,7 +56,7 @@ public final class AbortedTransactions {
     }
 
     /** @param stableOffset the last stable offset after the range's marker */
-    void add(AbortedRange range, long stableOffset) {
+    public void add(AbortedRange range, long stableOffset) {
         AbortedChunk last = chunks.isEmpty() ? null : chunks.lastEntry().getValue();
         // Ranges with the same end offset stay together, so that keys are unique.
         if (last == null || (last.sizeBytes() >= CHUNK_BYTES && range.endOffset() > last.endOffset())) {
@@ -74,13 +74,38 @@ public final class AbortedTransactions {
         }
     }
 
-    List<AbortedChunk> all() {
+    public List<AbortedChunk> all() {
         return List.copyOf(chunks.values());
     }
 
     /** Returns and clears the changes since the previous call. */
-    RowChanges<AbortedChunk> takeChanges() {
-        return RowChanges.take(changed, chunks::get);
+    List<StateRow> takeChanges() {
+        List<StateRow> rows = changed.stream()
+                .map(key -> chunks.containsKey(key) ? chunks.get(key).toRow() : AbortedChunk.removal(key))
+                .toList();
+        changed.clear();
+        return rows;
+    }
+
+    /** Returns the aborted transactions of a log that ends at this offset. */
+    List<AbortedChunk> truncatedTo(long offset) {
+        var kept = new AbortedTransactions(chunks.values().stream()
+                .filter(chunk -> chunk.endOffset() <= offset)
+                .toList());
+        for (AbortedChunk chunk : chunks.values()) {
+            if (chunk.endOffset() > offset) {
+                chunk.forEach(range -> {
+                    if (range.firstOffset() < offset) {
+                        // A stable offset of 0 never ends a search early. The next abort in the chunk replaces it.
+                        kept.add(
+                                new AbortedRange(
+                                        range.producerId(), range.firstOffset(), Math.min(range.endOffset(), offset)),
+                                0);
+                    }
+                });
+            }
+        }
+        return kept.all();
     }
 
     private void put(AbortedChunk chunk) {

@@ -1,72 +1,38 @@
 package dev.balsa.broker.partition.state;
 
-import dev.balsa.broker.queue.state.SavedQueues;
-import dev.balsa.broker.tiering.RemoteSegments;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.queue.state.QueueStates;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.ControlKinds;
+import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.broker.tiering.TieredPayload;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The idempotent producer state derived from committed entries. Does not validate batches; that happens before the
- * append. A producer is remembered until it expires, however many there are, and never expires while it has an open
- * transaction. Replicas differ only in when they remove expired rows. Event loop only.
+ * The section with the idempotent producers of a partition and their transactions. Does not validate batches; that
+ * happens before the append. A producer is remembered until it expires, however many there are, and never expires while
+ * it has an open transaction. Replicas differ only in when they remove expired rows. Event loop only.
  */
-public final class CommittedProducers {
+public final class CommittedProducers implements StateSection {
     private final long expiryMs;
     private final ProducerRows rows;
     private CommittedTransactions transactions;
-    private long appliedIndex;
     private long lastAppendTimeMs;
-    private CompactionState compaction = CompactionState.NONE;
-    private boolean isCompactionChanged;
-    private RemoteSegments remote = RemoteSegments.NONE;
-    private RemoteSegments savedRemote = RemoteSegments.NONE;
-    private @Nullable QueueStates queues;
-    private long queuesLostOffset;
-    private long savedQueuesLostOffset;
 
-    /** @param store reads a saved row by its {@linkplain ProducerRow#key key} */
-    public CommittedProducers(
-            long expiryMs, PartitionStateStore.Saved saved, LongFunction<@Nullable ProducerRow> store) {
+    /** @param store has the rows that are evicted from the heap */
+    public CommittedProducers(long expiryMs, PartitionStateStore store, RaftGroupId group) {
         this.expiryMs = expiryMs;
-        this.rows = new ProducerRows(store);
-        this.transactions = new CommittedTransactions(rows, saved);
-        load(saved);
-    }
-
-    /** Replaces the state with one that is stored. */
-    public void restore(PartitionStateStore.Saved saved) {
-        transactions = new CommittedTransactions(rows, saved);
-        load(saved);
-    }
-
-    private void load(PartitionStateStore.Saved saved) {
-        appliedIndex = saved.appliedIndex();
-        compaction = saved.compaction();
-        remote = saved.remote();
-        savedRemote = remote;
-        queues = saved.queues().rows().isEmpty() ? null : saved.queues().decode();
-        queuesLostOffset = saved.queues().lostOffset();
-        savedQueuesLostOffset = queuesLostOffset;
-        rows.restore(saved);
-        lastAppendTimeMs = saved.producers().stream()
-                .max(Comparator.comparingLong(ProducerState::index))
-                .map(ProducerState::appendTimeMs)
-                .orElse(0L);
-    }
-
-    public long appliedIndex() {
-        return appliedIndex;
+        this.rows = new ProducerRows(store, group);
+        this.transactions = new CommittedTransactions(rows, List.of(), List.of(), 0);
     }
 
     /** The append time of the last entry that was applied since the state was loaded. */
@@ -101,156 +67,40 @@ public final class CommittedProducers {
                 : null;
     }
 
-    /** Returns the part of the state that is in the heap. It overrides the rows of the store. */
-    PartitionStateStore.Saved snapshot() {
-        return snapshot(List.of());
-    }
-
-    /** Like {@link #snapshot()}, with the current values of further rows. */
-    PartitionStateStore.Saved snapshot(List<Long> moreKeys) {
-        Map<Long, ProducerRow> byKey = new LinkedHashMap<>();
-        Stream.of(
-                        rows.resident().stream(),
-                        transactions.openRows().stream(),
-                        moreKeys.stream().flatMap(key -> Stream.ofNullable(rows.find(key))))
-                .<ProducerRow>flatMap(part -> part)
-                .forEach(row -> byKey.put(row.key(), row));
-        return PartitionStateStore.Saved.of(
-                        appliedIndex,
-                        byKey.values(),
-                        rows.hasEvicted() ? Math.max(1, rows.count() - byKey.size()) : 0,
-                        transactions.aborted().all(),
-                        compaction)
-                .withRemote(remote)
-                .withQueues(captureQueues());
-    }
-
-    /** Applies an entry without a producer id, which only advances the index and time. */
-    public void apply(long index, long appendTimeMs) {
-        if (isNew(index)) {
-            advance(index, appendTimeMs);
+    @Override
+    public void apply(Entry entry) {
+        lastAppendTimeMs = EntryFrame.appendTimeMs(entry);
+        RecordBatch batch = WrittenBatch.idempotentBatch(entry);
+        TransactionMarker marker = MarkerPayload.decode(entry);
+        if (batch != null) {
+            onBatch(batch, WrittenBatch.of(entry, batch));
+        } else if (marker != null) {
+            transactions.onMarker(marker, entry.index(), lastAppendTimeMs, EntryFrame.nextOffset(entry));
+        } else if (entry.kind() == ControlKinds.LOG_START) {
+            transactions.aborted().dropBefore(ControlPayload.logStart(entry));
         }
     }
 
-    /** Applies a marker. {@code endOffset} is the offset after the last record before it. */
-    public void apply(TransactionMarker marker, long index, long appendTimeMs, long endOffset) {
-        if (isNew(index)) {
-            advance(index, appendTimeMs);
-            transactions.onMarker(marker, index, appendTimeMs, endOffset);
-        }
-    }
-
-    /** Applies an entry that advances the log start offset. */
-    public void applyLogStart(long index, long appendTimeMs, long logStartOffset) {
-        if (isNew(index)) {
-            advance(index, appendTimeMs);
-            transactions.aborted().dropBefore(logStartOffset);
-            remote = remote.startingAt(logStartOffset);
-            if (logStartOffset >= queuesLostOffset) {
-                forgetQueueLoss();
-            }
-        }
-    }
-
-    /** The result is replaced when a snapshot is restored. */
-    public QueueStates queues() {
-        if (queues == null) {
-            queues = new QueueStates();
-        }
-        return queues;
-    }
-
-    /** Whether any queue has state in this partition. */
-    public boolean hasQueues() {
-        return queues != null && !queues.isEmpty();
-    }
-
-    public SavedQueues captureQueues() {
-        return queues == null
-                ? new SavedQueues(List.of(), queuesLostOffset)
-                : SavedQueues.of(queues.capture(), queuesLostOffset);
-    }
-
-    /** As {@link SavedQueues#lostOffset}. */
-    public long queuesLostOffset() {
-        return queuesLostOffset;
-    }
-
-    /** Call it once the loss affects no queue. */
-    public void forgetQueueLoss() {
-        queuesLostOffset = 0;
-    }
-
-    /** Applies a SHARE entry. */
-    public void applyShare(Entry entry) {
-        if (isNew(entry.index())) {
-            advance(entry.index(), EntryFrame.appendTimeMs(entry));
-            var changes = EntryFrame.payload(entry);
-            if (changes.hasRemaining()) {
-                queues().apply(changes);
-            } else {
-                // A restore has emptied the entry, and the state that covered it is gone.
-                queuesLostOffset = Math.max(queuesLostOffset, EntryFrame.baseOffset(entry));
-            }
-        }
-    }
-
-    public RemoteSegments remote() {
-        return remote;
-    }
-
-    /** Applies a TIERED entry. */
-    public void applyTiered(Entry entry) {
-        if (isNew(entry.index())) {
-            advance(entry.index(), EntryFrame.appendTimeMs(entry));
-            remote = remote.after(TieredPayload.decode(entry));
-        }
-    }
-
-    public CompactionState compaction() {
-        return compaction;
-    }
-
-    /** Applies a COMPACT entry. */
-    public void applyCompaction(Entry entry) {
-        if (isNew(entry.index())) {
-            advance(entry.index(), EntryFrame.appendTimeMs(entry));
-            compaction = compaction.after(entry);
-            // Leaders compact only untiered logs, which tells a replica that has lost its state what precedes its log.
-            remote = RemoteSegments.NONE;
-        }
-    }
-
-    /** Drops the aborted ranges below the end of this replica's durable compacted prefix, which omits or marks them. */
-    public void onCompacted(long endOffset) {
-        if (endOffset > compaction.compactedOffset()) {
-            compaction = new CompactionState(
-                    compaction.boundaryOffset(), compaction.tombstoneOffset(), compaction.copyOffset(), endOffset);
-            isCompactionChanged = true;
-            remote = RemoteSegments.NONE;
-            transactions.aborted().dropBefore(endOffset);
-        }
-    }
-
-    /** Applies an idempotent batch. Skips entries that are redelivered after a restart. */
-    public void apply(long producerId, int epoch, boolean isTransactional, WrittenBatch batch) {
-        if (!isNew(batch.index())) {
-            return;
-        }
-        advance(batch.index(), batch.appendTimeMs());
-        ProducerRow row = rows.find(producerId);
+    private void onBatch(RecordBatch batch, WrittenBatch written) {
+        ProducerRow row = rows.find(batch.producerId());
         ProducerState before = unlessExpired(row);
         List<WrittenBatch> batches = new ArrayList<>(ProducerState.MAX_BATCHES);
-        if (before != null && before.epoch() == epoch) {
+        if (before != null && before.epoch() == batch.producerEpoch()) {
             int kept = Math.min(before.batches().size(), ProducerState.MAX_BATCHES - 1);
             batches.addAll(before.batches()
                     .subList(before.batches().size() - kept, before.batches().size()));
         }
-        batches.add(batch);
-        rows.put(row, new ProducerState(producerId, epoch, batches));
-        if (isTransactional) {
-            transactions.onBatch(producerId, (short) epoch, batch);
+        batches.add(written);
+        rows.put(row, new ProducerState(batch.producerId(), batch.producerEpoch(), batches));
+        if (batch.isTransactional()) {
+            transactions.onBatch(batch.producerId(), batch.producerEpoch(), written);
         }
+    }
+
+    /** Drops the aborted ranges that the compacted prefix makes obsolete: it omits or marks their batches. */
+    @Override
+    public void onCompacted(long endOffset) {
+        transactions.aborted().dropBefore(endOffset);
     }
 
     /**
@@ -280,37 +130,63 @@ public final class CommittedProducers {
         return rows.residentBytes() + (long) TransactionState.HEAP_BYTES * transactions.openCount();
     }
 
-    boolean hasChanges() {
-        return rows.hasChanges() || isCompactionChanged || hasQueueChanges();
+    @Override
+    public boolean hasChanges() {
+        return rows.hasChanges();
     }
 
-    private boolean hasQueueChanges() {
-        return queuesLostOffset != savedQueuesLostOffset || (queues != null && queues.hasChanges());
+    @Override
+    public List<StateRow> takeChanges() {
+        return Stream.concat(rows.takeChanges().stream(), transactions.aborted().takeChanges().stream())
+                .toList();
     }
 
-    /** Returns and clears the changes since the previous call. */
-    PartitionStateStore.Change takeChange() {
-        isCompactionChanged = false;
-        RemoteSegments remoteBefore = savedRemote;
-        savedRemote = remote;
-        SavedQueues changedQueues = hasQueueChanges() ? SavedQueues.of(queues().takeChanges(), queuesLostOffset) : null;
-        savedQueuesLostOffset = queuesLostOffset;
-        return new PartitionStateStore.Change(
-                appliedIndex,
-                rows.takeChanges(),
-                transactions.aborted().takeChanges(),
-                compaction,
-                remoteBefore,
-                remote,
-                changedQueues);
+    /** Omits the evicted rows. */
+    @Override
+    public List<StateRow> capture() {
+        return Stream.concat(
+                        residentAnd(List.of()).stream().map(ProducerRow::toRow),
+                        transactions.aborted().all().stream().map(AbortedChunk::toRow))
+                .toList();
     }
 
-    private boolean isNew(long index) {
-        return index > appliedIndex;
+    /** Omits the evicted rows that do not change. A compacted prefix has neither open nor aborted transactions. */
+    @Override
+    public List<StateRow> captureTruncated(Truncation truncation) throws IOException {
+        if (truncation.isEmpty()) {
+            return List.of();
+        }
+        long lastIndex = truncation.lastIndex();
+        List<StateRow> truncated = new ArrayList<>();
+        for (ProducerRow row : residentAnd(rows.evictedKeysAfter(lastIndex))) {
+            ProducerRow kept = switch (row) {
+                case ProducerState producer -> producer.truncatedTo(lastIndex);
+                case TransactionState transaction -> transaction.truncatedTo(lastIndex, truncation.endOffset());
+            };
+            truncated.add(kept == null ? StateRow.removal(ProducerRow.TAG, row.key()) : kept.toRow());
+        }
+        transactions.aborted().truncatedTo(truncation.endOffset()).forEach(chunk -> truncated.add(chunk.toRow()));
+        return truncated;
     }
 
-    private void advance(long index, long appendTimeMs) {
-        appliedIndex = index;
-        lastAppendTimeMs = appendTimeMs;
+    private Collection<ProducerRow> residentAnd(List<Long> moreKeys) {
+        Map<Long, ProducerRow> byKey = new LinkedHashMap<>();
+        rows.resident().forEach(row -> byKey.put(row.key(), row));
+        transactions.openRows().forEach(row -> byKey.put(row.key(), row));
+        moreKeys.stream().flatMap(key -> Stream.ofNullable(rows.find(key))).forEach(row -> byKey.put(row.key(), row));
+        return byKey.values();
+    }
+
+    @Override
+    public void restore(SavedState saved) {
+        List<ProducerRow> loaded =
+                saved.table(ProducerRow.TAG).map(ProducerRow::of).toList();
+        transactions = new CommittedTransactions(rows, loaded, AbortedChunk.allOf(saved), saved.appliedIndex());
+        rows.restore(loaded, saved.evictedRows());
+        lastAppendTimeMs = loaded.stream()
+                .filter(ProducerState.class::isInstance)
+                .max(Comparator.comparingLong(ProducerRow::index))
+                .map(ProducerRow::appendTimeMs)
+                .orElse(0L);
     }
 }

@@ -20,11 +20,13 @@ public final class CommittedTransactions {
     private final AbortedTransactions aborted;
     private long forgottenIndex;
 
-    CommittedTransactions(ProducerRows rows, PartitionStateStore.Saved saved) {
+    CommittedTransactions(ProducerRows rows, List<ProducerRow> saved, List<AbortedChunk> chunks, long appliedIndex) {
         this.rows = rows;
-        this.aborted = new AbortedTransactions(saved.aborted());
-        this.forgottenIndex = saved.appliedIndex();
-        saved.transactions().stream()
+        this.aborted = new AbortedTransactions(chunks);
+        this.forgottenIndex = appliedIndex;
+        saved.stream()
+                .filter(TransactionState.class::isInstance)
+                .map(TransactionState.class::cast)
                 .filter(state -> state.open() != null)
                 .sorted(Comparator.comparingLong(
                         state -> Objects.requireNonNull(state.open()).firstOffset()))
@@ -98,7 +100,7 @@ public final class CommittedTransactions {
         forgottenIndex = Math.max(forgottenIndex, state.index());
     }
 
-    Collection<TransactionState> openRows() {
+    public Collection<TransactionState> openRows() {
         return open.values();
     }
 

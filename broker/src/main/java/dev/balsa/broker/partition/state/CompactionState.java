@@ -3,9 +3,10 @@ package dev.balsa.broker.partition.state;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
- * The progress of compaction, which is saved with the producer state. All offsets only grow.
+ * The progress of compaction, which is saved with the partition's state. All offsets only grow.
  *
  * @param boundaryOffset from committed entries: records below it are to be compacted
  * @param tombstoneOffset from committed entries: tombstones below it may be removed
@@ -17,6 +18,7 @@ import java.nio.ByteBuffer;
 public record CompactionState(long boundaryOffset, long tombstoneOffset, long copyOffset, long compactedOffset) {
     public static final CompactionState NONE = new CompactionState(0, 0, 0, 0);
 
+    private static final int TAG = 3;
     private static final int PAYLOAD_BYTES = 3 * Long.BYTES;
     private static final int ENCODED_BYTES = 4 * Long.BYTES;
 
@@ -39,6 +41,28 @@ public record CompactionState(long boundaryOffset, long tombstoneOffset, long co
         return endOffset() > 0 || compactedOffset > 0;
     }
 
+    /** @throws IllegalArgumentException if the row is malformed */
+    public static CompactionState of(SavedState saved) {
+        return saved.table(TAG).findFirst().map(row -> decode(row.value())).orElse(NONE);
+    }
+
+    public List<StateRow> toRows() {
+        return isCompacted() ? List.of(new StateRow(TAG, 0, this::encode)) : List.of();
+    }
+
+    /**
+     * Withdraws the targets beyond the end of a truncated log. They would let the cleaner pass the last stable offset
+     * of new records.
+     */
+    CompactionState truncatedTo(long endOffset) {
+        long boundary = boundaryOffset <= endOffset ? boundaryOffset : compactedOffset;
+        return new CompactionState(
+                boundary,
+                Math.min(tombstoneOffset, boundary),
+                copyOffset <= endOffset ? copyOffset : compactedOffset,
+                compactedOffset);
+    }
+
     /** Applies a COMPACT entry. A malformed one has no effect. */
     CompactionState after(Entry entry) {
         ByteBuffer payload = EntryFrame.payload(entry);
@@ -53,7 +77,7 @@ public record CompactionState(long boundaryOffset, long tombstoneOffset, long co
                 compactedOffset);
     }
 
-    byte[] encode() {
+    private byte[] encode() {
         return ByteBuffer.allocate(ENCODED_BYTES)
                 .putLong(boundaryOffset)
                 .putLong(tombstoneOffset)
@@ -63,7 +87,7 @@ public record CompactionState(long boundaryOffset, long tombstoneOffset, long co
     }
 
     /** @throws IllegalArgumentException if the length is wrong */
-    static CompactionState decode(byte[] bytes) {
+    private static CompactionState decode(byte[] bytes) {
         if (bytes.length != ENCODED_BYTES) {
             throw new IllegalArgumentException("a compaction state cannot have " + bytes.length + " bytes");
         }

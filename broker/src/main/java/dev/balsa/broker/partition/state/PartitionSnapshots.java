@@ -1,7 +1,5 @@
 package dev.balsa.broker.partition.state;
 
-import dev.balsa.broker.queue.state.SavedQueues;
-import dev.balsa.broker.tiering.RemoteSegments;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
@@ -10,13 +8,12 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers producer state with InstallSnapshot, since the follower cannot derive it from deleted entries. The state
+ * Transfers the state with InstallSnapshot, since the follower cannot derive it from deleted entries. The state
  * may be newer than the snapshot index: the follower skips the committed entries in between when it receives them. The
  * leader therefore needs no historical state per log start.
  */
@@ -38,24 +35,24 @@ public final class PartitionSnapshots implements GroupSnapshots {
 
     private final RaftGroupId group;
     private final Prefix prefix;
-    private final CommittedProducers producers;
+    private final PartitionState partition;
     private final PartitionStateStore store;
     private final PartitionStateSaver saver;
-    private volatile PartitionStateStore.@Nullable Saved installed;
+    private volatile @Nullable SavedState installed;
 
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
     private volatile long stagedPrefixOffset;
 
     public PartitionSnapshots(
             RaftGroupId group,
-            CommittedProducers producers,
+            PartitionState partition,
             PartitionStateStore store,
             PartitionStateSaver saver,
             Prefix prefix) {
         this.saver = saver;
         this.prefix = prefix;
         this.group = group;
-        this.producers = producers;
+        this.partition = partition;
         this.store = store;
     }
 
@@ -66,25 +63,23 @@ public final class PartitionSnapshots implements GroupSnapshots {
 
     @Override
     public SnapshotReader open(SnapshotMetadata at) throws IOException {
-        long appliedIndex = producers.appliedIndex();
+        long appliedIndex = partition.appliedIndex();
         if (appliedIndex < at.id().index()) {
-            throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
+            throw new IOException("the state is at index " + appliedIndex + ", but the log starts " + at);
         }
         prefix.prepareToSend(at);
-        return store.openSnapshot(group, producers.snapshot());
+        return store.openSnapshot(group, partition.capture());
     }
 
     @Override
     public void stage(SnapshotChunk chunk) throws IOException {
         store.stage(group, chunk);
         if (chunk.isLast()) {
-            PartitionStateStore.Saved staged =
-                    store.staged(group, chunk.metadata().id());
-            stagedPrefixOffset = staged == null || !staged.compaction().isCompacted()
+            SavedState staged = store.staged(group, chunk.metadata().id());
+            CompactionState compaction = staged == null ? CompactionState.NONE : CompactionState.of(staged);
+            stagedPrefixOffset = !compaction.isCompacted()
                     ? 0
-                    : Math.max(
-                            AppendState.after(chunk.metadata()).nextOffset(),
-                            staged.compaction().compactedOffset());
+                    : Math.max(AppendState.after(chunk.metadata()).nextOffset(), compaction.compactedOffset());
         }
     }
 
@@ -101,25 +96,21 @@ public final class PartitionSnapshots implements GroupSnapshots {
     @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
         saver.onInstallStarted();
-        PartitionStateStore.Saved staged = store.staged(group, snapshot.id());
-        PartitionStateStore.Saved state = staged == null ? store.load(group) : staged;
+        SavedState staged = store.staged(group, snapshot.id());
+        SavedState state = staged == null ? store.load(group) : staged;
         boolean isTooOld = state.appliedIndex() < snapshot.id().index();
         if (isTooOld && staged != null) {
-            throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
+            throw new IOException("the snapshot of " + group + " is at index " + state.appliedIndex()
                     + ", but the log starts " + snapshot);
         }
         if (isTooOld) {
             // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
             LOG.warn(
-                    "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
+                    "{}: both the state and its snapshot file are lost; rebuilding from the retained log."
                             + " Producers without a batch after index {} are treated as expired, and the counters of queues restart",
                     group,
                     snapshot.id().index());
-            AppendState start = AppendState.after(snapshot);
-            RemoteSegments remote = RemoteSegments.lost(start.logStartOffset(), start.nextOffset());
-            state = new PartitionStateStore.Saved(snapshot.id().index(), List.of())
-                    .withRemote(remote)
-                    .withQueues(new SavedQueues(List.of(), remote.lostOffset()));
+            state = partition.afterLoss(snapshot);
             store.replace(group, state);
         } else if (staged != null) {
             state = store.install(group, snapshot.id());
@@ -128,10 +119,10 @@ public final class PartitionSnapshots implements GroupSnapshots {
     }
 
     /** Returns and clears the last installed state. Called on the event loop after the log is reset. */
-    public PartitionStateStore.Saved takeInstalled() {
-        PartitionStateStore.Saved state = installed;
+    public SavedState takeInstalled() {
+        SavedState state = installed;
         if (state == null) {
-            throw new IllegalStateException("the log of " + group + " was reset without a producer snapshot");
+            throw new IllegalStateException("the log of " + group + " was reset without a snapshot");
         }
         installed = null;
         return state;

@@ -3,7 +3,6 @@ package dev.balsa.broker.partition.state;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -11,11 +10,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves one partition's producer state between the heap and the store: saves it periodically, with at most one write in
- * flight, evicts rows when the broker's budget is exceeded, and removes expired rows. Event loop only, unless noted.
+ * Moves one partition's state between the heap and the store: saves it periodically, with at most one write in flight,
+ * evicts producers when the broker's budget is exceeded, and removes expired ones. Event loop only, unless noted.
  */
 public final class PartitionStateSaver {
     private final RaftGroupId group;
+    private final PartitionState state;
     private final CommittedProducers producers;
     private final PartitionStateStore store;
     private final ProducerBudget budget;
@@ -33,18 +33,15 @@ public final class PartitionStateSaver {
     private volatile boolean isInstalling;
 
     public PartitionStateSaver(
-            RaftGroupId group,
-            CommittedProducers producers,
-            PartitionStateStore store,
-            ProducerBudget budget,
-            Executor loop) {
+            RaftGroupId group, PartitionState state, PartitionStateStore store, ProducerBudget budget, Executor loop) {
         this.group = group;
-        this.producers = producers;
+        this.state = state;
+        this.producers = state.producers();
         this.store = store;
         this.budget = budget;
         this.share = budget.new Share();
         this.loop = loop;
-        this.savedIndex = producers.appliedIndex();
+        this.savedIndex = state.appliedIndex();
         evict();
     }
 
@@ -56,7 +53,7 @@ public final class PartitionStateSaver {
     /** The installed state is already stored. */
     public void onSnapshotInstalled() {
         isInstalling = false;
-        savedIndex = producers.appliedIndex();
+        savedIndex = state.appliedIndex();
         evict();
     }
 
@@ -67,7 +64,7 @@ public final class PartitionStateSaver {
     }
 
     public boolean hasUnsavedChanges() {
-        return producers.appliedIndex() != savedIndex || producers.hasChanges();
+        return state.appliedIndex() != savedIndex || state.hasChanges();
     }
 
     /** Thread-safe. */
@@ -78,22 +75,24 @@ public final class PartitionStateSaver {
     /**
      * Durably replaces the state with an older one. No save may be in flight.
      *
-     * @param removedKeys the rows to delete if the state has evicted rows; otherwise all other rows are deleted
      * @param restore replaces the state in the heap
      */
-    public CompletableFuture<Void> replace(
-            PartitionStateStore.Saved state, List<Long> removedKeys, Consumer<PartitionStateStore.Saved> restore) {
+    public CompletableFuture<Void> replace(SavedState older, Consumer<SavedState> restore) {
         CompletableFuture<Void> durable = new CompletableFuture<>();
         saving = true;
-        replacedIndex = producers.appliedIndex();
-        savedIndex = state.appliedIndex();
-        restore.accept(state);
+        replacedIndex = state.appliedIndex();
+        savedIndex = older.appliedIndex();
+        restore.accept(older);
         // Until the write is complete, the store has the rows that these replace.
-        producers.rows().markUnsaved(removedKeys);
+        producers
+                .rows()
+                .markUnsaved(older.rows().stream()
+                        .filter(row -> row.tag() == ProducerRow.TAG && row.isRemoval())
+                        .map(StateRow::key)
+                        .toList());
         store.replaceLater(
                 group,
-                state,
-                removedKeys,
+                older,
                 () -> loop.execute(() -> {
                     saving = false;
                     replacedIndex = 0;
@@ -103,23 +102,13 @@ public final class PartitionStateSaver {
         return durable;
     }
 
-    /** Returns the keys of the evicted rows that entries after this index have written. Reads all rows, and blocks. */
-    List<Long> evictedKeysAfter(long index) throws IOException {
-        List<Long> keys = new ArrayList<>();
-        List<ProducerRow> page = producers.rows().hasEvicted() ? store.rows(group, null) : List.of();
-        for (; !page.isEmpty(); page = store.rows(group, page.getLast())) {
-            page.stream().filter(row -> row.index() > index).forEach(row -> keys.add(row.key()));
-        }
-        return keys;
-    }
-
     /** The applied index of the state that is being {@link #replace replaced}, which a crash brings back; else 0. */
     public long replacedIndex() {
         return replacedIndex;
     }
 
     public void onApplied(PartitionSettings settings) {
-        if (producers.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
+        if (state.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
             save();
         }
         trim();
@@ -145,8 +134,8 @@ public final class PartitionStateSaver {
         saving = true;
         isSaveDue = false;
         savedNanos = tickNanos;
-        savedIndex = producers.appliedIndex();
-        store.save(group, producers.takeChange(), () -> loop.execute(this::onSaved));
+        savedIndex = state.appliedIndex();
+        store.save(group, state.takeChanges(), () -> loop.execute(this::onSaved));
     }
 
     private void onSaved() {

@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.state;
 
+import dev.balsa.raft.RaftGroupId;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -7,7 +9,6 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,8 @@ final class ProducerRows {
         }
     }
 
-    private final LongFunction<@Nullable ProducerRow> store;
+    private final PartitionStateStore store;
+    private final RaftGroupId group;
     /** Least recently written first, and so in the order of their saves. */
     private final LinkedHashMap<Long, Slot> slots = new LinkedHashMap<>();
 
@@ -41,21 +43,19 @@ final class ProducerRows {
     private boolean hasFailed;
     private long oldestMs = Long.MAX_VALUE;
 
-    /** @param store reads a saved row by its key */
-    ProducerRows(LongFunction<@Nullable ProducerRow> store) {
+    ProducerRows(PartitionStateStore store, RaftGroupId group) {
         this.store = store;
+        this.group = group;
     }
 
     /** Replaces all rows with saved ones. */
-    void restore(PartitionStateStore.Saved saved) {
+    void restore(List<ProducerRow> saved, long evictedRows) {
         slots.clear();
         residentBytes = 0;
-        hasEvicted = saved.evictedRows() > 0;
+        hasEvicted = evictedRows > 0;
         oldestMs = hasEvicted ? Long.MIN_VALUE : Long.MAX_VALUE;
-        count = saved.evictedRows()
-                + saved.producers().size()
-                + saved.transactions().size();
-        Stream.<ProducerRow>concat(saved.producers().stream(), saved.transactions().stream())
+        count = evictedRows + saved.size();
+        saved.stream()
                 .sorted(Comparator.comparingLong(ProducerRow::index))
                 .forEach(row -> set(row.key(), new Slot(row, 0)));
     }
@@ -73,11 +73,21 @@ final class ProducerRows {
             return slot == null ? null : slot.row();
         }
         try {
-            return store.apply(key);
+            return store.find(group, key);
         } catch (UncheckedIOException e) {
             hasFailed = true;
             throw e;
         }
+    }
+
+    /** Returns the keys of the evicted rows that entries after this index have written. Reads all rows, and blocks. */
+    List<Long> evictedKeysAfter(long index) throws IOException {
+        List<Long> keys = new ArrayList<>();
+        List<ProducerRow> page = hasEvicted ? store.rows(group, null) : List.of();
+        for (; !page.isEmpty(); page = store.rows(group, page.getLast())) {
+            page.stream().filter(row -> row.index() > index).forEach(row -> keys.add(row.key()));
+        }
+        return keys;
     }
 
     /** Whether a lookup has failed, which may have left an entry half applied. */
@@ -156,8 +166,8 @@ final class ProducerRows {
     }
 
     /** Starts a save, and returns the changes since the previous one, which must be complete. */
-    RowChanges<ProducerRow> takeChanges() {
-        List<ProducerRow> written = new ArrayList<>();
+    List<StateRow> takeChanges() {
+        List<StateRow> changes = new ArrayList<>();
         List<Long> removed = new ArrayList<>();
         for (Map.Entry<Long, Slot> entry : slots.reversed().entrySet()) {
             Slot slot = entry.getValue();
@@ -165,13 +175,14 @@ final class ProducerRows {
                 break;
             } else if (slot.row() == null) {
                 removed.add(entry.getKey());
+                changes.add(StateRow.removal(ProducerRow.TAG, entry.getKey()));
             } else {
-                written.add(slot.row());
+                changes.add(slot.row().toRow());
             }
         }
         nextSave++;
         removalsInSave = removed;
-        return new RowChanges<>(written, removed);
+        return changes;
     }
 
     /** The store has the result of the last {@link #takeChanges}. */

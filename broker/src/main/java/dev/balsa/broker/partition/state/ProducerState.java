@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.state;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The committed state of one idempotent producer in one partition.
@@ -82,5 +83,13 @@ public record ProducerState(long producerId, int epoch, List<WrittenBatch> batch
                     new WrittenBatch(in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getInt()));
         }
         return new ProducerState(producerId, epoch, batches);
+    }
+
+    /** Forgets the batches after this Raft index. Returns null if none remains. */
+    @Nullable
+    ProducerState truncatedTo(long lastIndex) {
+        List<WrittenBatch> kept =
+                batches.stream().filter(batch -> batch.index() <= lastIndex).toList();
+        return kept.isEmpty() ? null : new ProducerState(producerId, epoch, kept);
     }
 }

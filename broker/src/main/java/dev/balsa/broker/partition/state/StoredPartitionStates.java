@@ -1,7 +1,6 @@
 package dev.balsa.broker.partition.state;
 
-import dev.balsa.broker.queue.state.SavedQueues;
-import dev.balsa.broker.tiering.RemoteSegments;
+import dev.balsa.broker.partition.state.PartitionSnapshotCodec.Cursor;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.statemachine.LazySnapshotReader;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
@@ -14,7 +13,6 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
-import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
@@ -39,26 +37,17 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores producer state with rows per producer, per chunk of aborted transactions and for the applied index. An
- * incoming snapshot is kept in a {@link StagedSnapshot} until it is installed.
+ * Stores the rows and the applied index of each partition in the state database, and copies them to its snapshot file
+ * on request. An incoming snapshot is kept in a {@link StagedSnapshot} until it is installed.
  */
 public final class StoredPartitionStates implements PartitionStateStore {
-    private static final byte PRODUCER = 2;
+    private static final byte ROWS = 2;
     private static final byte STAGED = 3;
     private static final byte STAGED_FOR = 4;
-    private static final byte TRANSACTION = 5;
-    private static final byte ABORTED = 6;
-    private static final byte COMPACTION = 7;
-    private static final byte REMOTE_SEGMENT = 8;
-    private static final byte REMOTE_OFFSETS = 9;
-    private static final byte QUEUE = 10;
-    private static final byte QUEUES_LOST = 11;
 
     /** Most partitions have fewer rows, and then never read the store on their event loop. */
     private static final int LOADED_ROWS = 16;
@@ -91,7 +80,7 @@ public final class StoredPartitionStates implements PartitionStateStore {
     }
 
     @Override
-    public Saved load(RaftGroupId group) throws IOException {
+    public SavedState load(RaftGroupId group) throws IOException {
         Checkpoint<SnapshotSource> snapshot = snapshots.read(group);
         if (snapshot != null && snapshot.index() > appliedIndex(group)) {
             restore(group, snapshot.state());
@@ -105,78 +94,30 @@ public final class StoredPartitionStates implements PartitionStateStore {
         return applied == null ? -1 : ByteBuffer.wrap(applied).getLong();
     }
 
-    private Saved read(RaftGroupId group) throws IOException {
-        if (appliedIndex(group) < 0) {
-            return Saved.NONE;
+    private SavedState read(RaftGroupId group) throws IOException {
+        long appliedIndex = appliedIndex(group);
+        if (appliedIndex < 0) {
+            return SavedState.NONE;
         }
-        Saved rest = readWithoutRows(group);
-        List<ProducerRow> loaded = new ArrayList<>();
+        List<StateRow> loaded = new ArrayList<>();
+        long producers = 0;
         long evicted = 0;
-        for (byte table : new byte[] {PRODUCER, TRANSACTION}) {
-            RowCursor cursor = new RowCursor(store, Family.PRODUCERS, StateKeys.table(group, table));
-            for (StateRows.Row found = cursor.next(); found != null; found = cursor.next()) {
-                ProducerRow row = decodeRow(group, table, found.value());
-                if (loaded.size() < LOADED_ROWS || (row instanceof TransactionState state && state.open() != null)) {
-                    loaded.add(row);
-                } else {
-                    evicted++;
-                }
+        Cursor rows = cursor(store, StateKeys.table(group, ROWS));
+        for (StateRow row = rows.next(); row != null; row = rows.next()) {
+            if (row.tag() == ProducerRow.TAG && !isOpenTransaction(group, row) && ++producers > LOADED_ROWS) {
+                evicted++;
+            } else {
+                loaded.add(row);
             }
         }
-        return Saved.of(rest.appliedIndex(), loaded, evicted, rest.aborted(), rest.compaction())
-                .withRemote(rest.remote())
-                .withQueues(rest.queues());
-    }
-
-    private Saved readWithoutRows(RaftGroupId group) throws IOException {
-        long appliedIndex = appliedIndex(group);
-        List<AbortedChunk> aborted = new ArrayList<>();
-        store.scan(
-                Family.PRODUCERS,
-                StateKeys.table(group, ABORTED),
-                (_, value) -> aborted.add(decode(group, value, AbortedChunk::decode)));
-        byte[] compaction = store.get(Family.PRODUCERS, StateKeys.row(group, COMPACTION, 0));
-        return Saved.of(
-                        appliedIndex,
-                        List.of(),
-                        0,
-                        aborted,
-                        compaction == null ? CompactionState.NONE : decode(group, compaction, CompactionState::decode))
-                .withRemote(readRemote(group))
-                .withQueues(readQueues(group));
-    }
-
-    private SavedQueues readQueues(RaftGroupId group) throws IOException {
-        byte[] lostOffset = store.get(Family.PRODUCERS, StateKeys.row(group, QUEUES_LOST, 0));
-        if (lostOffset == null) {
-            return SavedQueues.NONE;
-        }
-        List<SavedQueues.Row> rows = new ArrayList<>();
-        store.scan(
-                Family.PRODUCERS,
-                StateKeys.table(group, QUEUE),
-                (_, value) -> rows.add(decode(group, value, SavedQueues.Row::decode)));
-        return new SavedQueues(rows, decode(group, lostOffset, SavedQueues::number));
-    }
-
-    private RemoteSegments readRemote(RaftGroupId group) throws IOException {
-        byte[] offsets = store.get(Family.PRODUCERS, StateKeys.row(group, REMOTE_OFFSETS, 0));
-        if (offsets == null) {
-            return RemoteSegments.NONE;
-        }
-        List<RemoteSegment> segments = new ArrayList<>();
-        store.scan(
-                Family.PRODUCERS,
-                StateKeys.table(group, REMOTE_SEGMENT),
-                (_, value) -> segments.add(decode(group, value, RemoteSegment::decode)));
-        return decode(group, offsets, bytes -> RemoteSegments.decode(segments, bytes));
+        return new SavedState(appliedIndex, loaded, evicted);
     }
 
     @Override
     public @Nullable ProducerRow find(RaftGroupId group, long key) {
         try {
-            byte[] value = store.get(Family.PRODUCERS, key(group, key));
-            return value == null ? null : decodeRow(group, table(key), value);
+            byte[] value = store.get(Family.PRODUCERS, key(group, ProducerRow.TAG, key));
+            return value == null ? null : decode(group, StateRow.of(ProducerRow.TAG, key, value));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -184,92 +125,78 @@ public final class StoredPartitionStates implements PartitionStateStore {
 
     @Override
     public List<ProducerRow> rows(RaftGroupId group, @Nullable ProducerRow last) throws IOException {
-        byte table = last == null ? PRODUCER : table(last.key());
-        List<ProducerRow> page = page(
-                group, table, last == null ? StateKeys.table(group, table) : StateKeys.next(key(group, last.key())));
-        return page.isEmpty() && table == PRODUCER
-                ? page(group, TRANSACTION, StateKeys.table(group, TRANSACTION))
-                : page;
-    }
-
-    private List<ProducerRow> page(RaftGroupId group, byte table, byte[] from) throws IOException {
+        byte[] table = table(group, ProducerRow.TAG);
+        byte[] from = last == null ? table : StateKeys.next(key(group, ProducerRow.TAG, last.key()));
         List<ProducerRow> page = new ArrayList<>();
-        for (StateRows.Row row :
-                store.range(Family.PRODUCERS, from, StateKeys.after(StateKeys.table(group, table)), PAGE_ROWS)) {
-            page.add(decodeRow(group, table, row.value()));
+        for (StateRows.Row row : store.range(Family.PRODUCERS, from, StateKeys.after(table), PAGE_ROWS)) {
+            page.add(decode(group, parse(row)));
         }
         return page;
     }
 
-    private static byte table(long rowKey) {
-        return rowKey < 0 ? TRANSACTION : PRODUCER;
+    private static byte[] table(RaftGroupId group, int tag) {
+        return StateKeys.concat(StateKeys.table(group, ROWS), new byte[] {(byte) tag});
     }
 
-    private static byte[] key(RaftGroupId group, long rowKey) {
-        return StateKeys.row(group, table(rowKey), rowKey < 0 ? ProducerRow.transactionKey(rowKey) : rowKey);
+    private static byte[] key(RaftGroupId group, int tag, long key) {
+        return StateKeys.concat(table(group, tag), StateKeys.value(key));
     }
 
-    private static ProducerRow decodeRow(RaftGroupId group, byte table, byte[] value) throws IOException {
-        return table == PRODUCER
-                ? decode(group, value, ProducerState::decode)
-                : decode(group, value, TransactionState::decode);
+    private static StateRow parse(StateRows.Row row) {
+        ByteBuffer key = ByteBuffer.wrap(row.key()).position(row.key().length - 1 - Long.BYTES);
+        return StateRow.of(key.get(), key.getLong(), row.value());
     }
 
-    private static <T> T decode(RaftGroupId group, byte[] value, Function<byte[], T> decoder) throws IOException {
+    private static Cursor cursor(StateRows rows, byte[] prefix) {
+        RowCursor cursor = new RowCursor(rows, Family.PRODUCERS, prefix);
+        return () -> {
+            StateRows.Row row = cursor.next();
+            return row == null ? null : parse(row);
+        };
+    }
+
+    private static ProducerRow decode(RaftGroupId group, StateRow row) throws IOException {
         try {
-            return decoder.apply(value);
+            return ProducerRow.of(row);
         } catch (IllegalArgumentException e) {
             throw new IOException("the producer state of " + group + " is unreadable: " + e.getMessage(), e);
         }
     }
 
+    private static boolean isOpenTransaction(RaftGroupId group, StateRow row) throws IOException {
+        return decode(group, row) instanceof TransactionState state && state.open() != null;
+    }
+
     @Override
-    public SnapshotReader openSnapshot(RaftGroupId group, Saved resident) throws IOException {
+    public SnapshotReader openSnapshot(RaftGroupId group, SavedState resident) throws IOException {
         if (resident.evictedRows() == 0) {
             return new LazySnapshotReader(() -> PartitionSnapshotCodec.encode(resident), () -> {});
         }
         StateStore.View view = store.view(Family.PRODUCERS, StateKeys.group(group));
-        return new LazySnapshotReader(() -> encode(view, group, resident, StoredPartitionStates::hasEnded), view::close);
+        return new LazySnapshotReader(() -> merge(resident, view, group), view::close);
     }
 
-    /** Every open transaction is in the heap. A saved one that is not has ended and expired, and awaits its removal. */
-    private static boolean hasEnded(byte[] transaction) {
-        return TransactionState.decode(transaction).open() == null;
-    }
-
-    private static InputStream encode(
-            StateRows rows, RaftGroupId group, Saved resident, Predicate<byte[]> includesTransaction)
-            throws IOException {
-        return PartitionSnapshotCodec.encode(
-                resident,
-                merge(rows, StateKeys.table(group, PRODUCER), resident.producers(), _ -> true),
-                merge(rows, StateKeys.table(group, TRANSACTION), resident.transactions(), includesTransaction));
-    }
-
-    /** Returns the rows in the heap, then the saved rows of all other producers. */
-    private static PartitionSnapshotCodec.Elements merge(
-            StateRows rows, byte[] table, List<? extends ProducerRow> resident, Predicate<byte[]> includes) {
-        Set<Long> residentIds = resident.stream().map(ProducerRow::producerId).collect(Collectors.toSet());
-        return () -> {
-            Iterator<? extends ProducerRow> first = resident.iterator();
-            RowCursor saved = new RowCursor(rows, Family.PRODUCERS, table);
-            return () -> {
-                if (first.hasNext()) {
-                    return first.next().encode();
-                }
-                StateRows.Row row = saved.next();
-                while (row != null
-                        && (residentIds.contains(ByteBuffer.wrap(row.key()).getLong(table.length))
-                                || !includes.test(row.value()))) {
-                    row = saved.next();
-                }
-                return row == null ? null : row.value();
-            };
-        };
+    /** Encodes the rows in the heap, and then the saved rows of all other producers. */
+    private static InputStream merge(SavedState resident, StateRows view, RaftGroupId group) {
+        Set<Long> residentKeys =
+                resident.table(ProducerRow.TAG).map(StateRow::key).collect(Collectors.toSet());
+        Iterator<StateRow> first = resident.rows().iterator();
+        Cursor saved = cursor(view, table(group, ProducerRow.TAG));
+        return PartitionSnapshotCodec.encode(resident.appliedIndex(), () -> {
+            if (first.hasNext()) {
+                return first.next();
+            }
+            // Every open transaction is in the heap. One that is only saved as open has ended and expired since.
+            StateRow row = saved.next();
+            while (row != null && (residentKeys.contains(row.key()) || isOpenTransaction(group, row))) {
+                row = saved.next();
+            }
+            return row;
+        });
     }
 
     @Override
-    public void save(RaftGroupId group, Change change, Runnable whenSaved) {
+    public void save(RaftGroupId group, SavedState change, Runnable whenSaved) {
         writer.execute(() -> {
             try {
                 write(group, change);
@@ -279,7 +206,7 @@ public final class StoredPartitionStates implements PartitionStateStore {
                     CompletableFuture.delayedExecutor(FULL_RETRY_MS, TimeUnit.MILLISECONDS, writer)
                             .execute(() -> save(group, change, whenSaved));
                 } else {
-                    failed.accept("producer state cannot be written: " + e.getMessage());
+                    failed.accept("partition state cannot be written: " + e.getMessage());
                 }
                 return;
             }
@@ -287,7 +214,7 @@ public final class StoredPartitionStates implements PartitionStateStore {
         });
     }
 
-    private void write(RaftGroupId group, Change change) throws IOException {
+    private void write(RaftGroupId group, SavedState change) throws IOException {
         if (change.appliedIndex() < replaced.getOrDefault(group, 0L)) {
             // The change predates the installed snapshot.
             return;
@@ -295,58 +222,16 @@ public final class StoredPartitionStates implements PartitionStateStore {
         store.write(add(new StateBatch(), group, change));
     }
 
-    private static StateBatch add(StateBatch batch, RaftGroupId group, Change change) {
-        change.rows().written().forEach(row -> batch.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
-        change.rows().removed().forEach(key -> batch.delete(Family.PRODUCERS, key(group, key)));
-        change.aborted()
-                .written()
-                .forEach(chunk ->
-                        batch.put(Family.PRODUCERS, StateKeys.row(group, ABORTED, chunk.key()), chunk.encode()));
-        change.aborted()
-                .removed()
-                .forEach(key -> batch.delete(Family.PRODUCERS, StateKeys.row(group, ABORTED, (long) key)));
-        if (change.compaction().isCompacted()) {
-            batch.put(
-                    Family.PRODUCERS,
-                    StateKeys.row(group, COMPACTION, 0),
-                    change.compaction().encode());
-        }
-        if (!change.remote().equals(change.remoteBefore())) {
-            addRemote(batch, group, change);
-        }
-        if (change.queues() != null) {
-            addQueues(batch, group, change.queues());
-        }
-        return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
-    }
-
-    private static void addQueues(StateBatch batch, RaftGroupId group, SavedQueues changes) {
-        for (SavedQueues.Row row : changes.rows()) {
-            byte[] key = StateKeys.row(group, QUEUE, row.queueId());
-            if (row.state().isEmpty()) {
+    private static StateBatch add(StateBatch batch, RaftGroupId group, SavedState change) {
+        for (StateRow row : change.rows()) {
+            byte[] key = key(group, row.tag(), row.key());
+            if (row.isRemoval()) {
                 batch.delete(Family.PRODUCERS, key);
             } else {
-                batch.put(Family.PRODUCERS, key, row.encode());
+                batch.put(Family.PRODUCERS, key, row.value());
             }
         }
-        batch.put(Family.PRODUCERS, StateKeys.row(group, QUEUES_LOST, 0), StateKeys.value(changes.lostOffset()));
-    }
-
-    private static void addRemote(StateBatch batch, RaftGroupId group, Change change) {
-        RowChanges<RemoteSegment> segments = change.remote().changesSince(change.remoteBefore());
-        for (long nextOffset : segments.removed()) {
-            batch.delete(Family.PRODUCERS, StateKeys.row(group, REMOTE_SEGMENT, nextOffset));
-        }
-        for (RemoteSegment segment : segments.written()) {
-            batch.put(
-                    Family.PRODUCERS,
-                    StateKeys.row(group, REMOTE_SEGMENT, segment.extent().nextOffset()),
-                    segment.encode());
-        }
-        batch.put(
-                Family.PRODUCERS,
-                StateKeys.row(group, REMOTE_OFFSETS, 0),
-                change.remote().encodeOffsets());
+        return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
     }
 
     @Override
@@ -365,7 +250,7 @@ public final class StoredPartitionStates implements PartitionStateStore {
             return;
         }
         for (RaftGroupId group : snapshotsDue) {
-            inBackground("the producer snapshot of " + group + " cannot be written", () -> {
+            inBackground("the snapshot of " + group + " cannot be written", () -> {
                 snapshotsDue.remove(group);
                 if (appliedIndex(group) > snapshots.index(group)) {
                     writeSnapshot(group);
@@ -377,8 +262,9 @@ public final class StoredPartitionStates implements PartitionStateStore {
 
     /** Runs on the writer, so the rows do not change while they are read. */
     private void writeSnapshot(RaftGroupId group) throws IOException {
-        Saved rest = readWithoutRows(group);
-        snapshots.write(group, rest.appliedIndex(), () -> encode(store, group, rest, _ -> true));
+        long index = appliedIndex(group);
+        snapshots.write(
+                group, index, () -> PartitionSnapshotCodec.encode(index, cursor(store, StateKeys.table(group, ROWS))));
     }
 
     /** Flushes the whole state database, which shortens the replay after a crash. Never blocks. */
@@ -405,14 +291,23 @@ public final class StoredPartitionStates implements PartitionStateStore {
     }
 
     @Override
-    public @Nullable Saved staged(RaftGroupId group, EntryId snapshot) throws IOException {
+    public @Nullable SavedState staged(RaftGroupId group, EntryId snapshot) throws IOException {
         SnapshotSource staged = staging(group).read(snapshot);
-        return staged == null ? null : PartitionSnapshotCodec.decode(staged, _ -> {});
+        if (staged == null) {
+            return null;
+        }
+        List<StateRow> rows = new ArrayList<>();
+        long appliedIndex = PartitionSnapshotCodec.decode(staged, row -> {
+            if (row.tag() != ProducerRow.TAG) {
+                rows.add(row);
+            }
+        });
+        return new SavedState(appliedIndex, rows);
     }
 
     @Override
-    public Saved install(RaftGroupId group, EntryId snapshot) throws IOException {
-        Saved rest = Objects.requireNonNull(staged(group, snapshot), "no snapshot is staged");
+    public SavedState install(RaftGroupId group, EntryId snapshot) throws IOException {
+        SavedState rest = Objects.requireNonNull(staged(group, snapshot), "no snapshot is staged");
         SnapshotSource staged = Objects.requireNonNull(staging(group).read(snapshot));
         runOnWriter(() -> {
             // First, because an interrupted restore is repeated from the file.
@@ -426,49 +321,38 @@ public final class StoredPartitionStates implements PartitionStateStore {
     /** Removes the applied index first and writes it last, so that a partly written state is never loaded. */
     private void restore(RaftGroupId group, SnapshotSource snapshot) throws IOException {
         BatchWriter rows = new BatchWriter(store);
-        clear(
-                        rows.batch(),
-                        group,
-                        PRODUCER,
-                        TRANSACTION,
-                        ABORTED,
-                        COMPACTION,
-                        REMOTE_SEGMENT,
-                        REMOTE_OFFSETS,
-                        QUEUE,
-                        QUEUES_LOST)
+        byte[] all = StateKeys.table(group, ROWS);
+        rows.batch()
+                .deleteRange(Family.PRODUCERS, all, StateKeys.after(all))
                 .delete(Family.PRODUCERS, StateKeys.applied(group));
-        Saved rest = PartitionSnapshotCodec.decode(
-                snapshot, row -> rows.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
-        store.write(add(rows.batch(), group, rest.asChange()));
+        long appliedIndex = PartitionSnapshotCodec.decode(
+                snapshot, row -> rows.put(Family.PRODUCERS, key(group, row.tag(), row.key()), row.value()));
+        store.write(add(rows.batch(), group, new SavedState(appliedIndex, List.of())));
     }
 
     @Override
-    public void replace(RaftGroupId group, Saved state) throws IOException {
-        runOnWriter(() -> writeReplacement(group, state, List.of()));
+    public void replace(RaftGroupId group, SavedState state) throws IOException {
+        runOnWriter(() -> writeReplacement(group, state));
     }
 
     @Override
-    public void replaceLater(RaftGroupId group, Saved state, List<Long> removedKeys, Runnable whenDurable) {
+    public void replaceLater(RaftGroupId group, SavedState state, Runnable whenDurable) {
         writer.execute(() -> {
             try {
-                writeReplacement(group, state, removedKeys);
+                writeReplacement(group, state);
             } catch (IOException e) {
-                failed.accept("producer state cannot be written: " + e.getMessage());
+                failed.accept("partition state cannot be written: " + e.getMessage());
                 return;
             }
             whenDurable.run();
         });
     }
 
-    private void writeReplacement(RaftGroupId group, Saved state, List<Long> removedKeys) throws IOException {
-        StateBatch batch =
-                clear(new StateBatch(), group, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS, QUEUE, QUEUES_LOST);
-        if (state.evictedRows() == 0) {
-            clear(batch, group, PRODUCER, TRANSACTION);
-        }
-        removedKeys.forEach(key -> batch.delete(Family.PRODUCERS, key(group, key)));
-        store.write(add(batch, group, state.asChange()));
+    private void writeReplacement(RaftGroupId group, SavedState state) throws IOException {
+        byte[] all = StateKeys.table(group, ROWS);
+        // The producers have the lowest tag.
+        byte[] from = state.evictedRows() == 0 ? all : StateKeys.after(table(group, ProducerRow.TAG));
+        store.write(add(new StateBatch().deleteRange(Family.PRODUCERS, from, StateKeys.after(all)), group, state));
         writeSnapshot(group);
         finishReplacement(group, state.appliedIndex());
     }
@@ -479,14 +363,6 @@ public final class StoredPartitionStates implements PartitionStateStore {
         store.write(batch);
         replaced.put(group, appliedIndex);
         store.flush();
-    }
-
-    private static StateBatch clear(StateBatch batch, RaftGroupId group, byte... tables) {
-        for (byte table : tables) {
-            byte[] all = StateKeys.table(group, table);
-            batch.deleteRange(Family.PRODUCERS, all, StateKeys.after(all));
-        }
-        return batch;
     }
 
     private StagedSnapshot staging(RaftGroupId group) {

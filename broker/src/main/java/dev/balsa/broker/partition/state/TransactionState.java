@@ -103,4 +103,18 @@ public record TransactionState(
                 in.getLong(),
                 in.getLong());
     }
+
+    /**
+     * Forgets a transaction that began in lost entries. One that they ended keeps its outcome, and stays hidden if
+     * aborted.
+     */
+    TransactionState truncatedTo(long lastIndex, long endOffset) {
+        return new TransactionState(
+                producerId,
+                open == null || open.firstOffset() >= endOffset ? null : open,
+                endedEpoch,
+                endedNumber,
+                Math.min(index, lastIndex),
+                appendTimeMs);
+    }
 }

@@ -16,6 +16,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.queue.leader.ShareAck;
 import dev.balsa.broker.queue.leader.ShareRequest;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.queue.leader.QueueRequest;
 import dev.balsa.broker.security.access.AclOperation;
@@ -177,7 +178,9 @@ final class Acknowledgements {
                 items.stream().map(Item::ack).toList());
         return orFail(
                 items,
-                shared.within(timeoutNanos.getAsLong(), replica.queues().share(share))
+                shared.within(
+                                timeoutNanos.getAsLong(),
+                                PartitionQueues.of(replica).share(share))
                         .thenAccept(result -> {
                             onLock(result.lockMs());
                             for (int i = 0; i < items.size(); i++) {

@@ -6,6 +6,7 @@ import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.leader.AcquiredRange;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.broker.queue.leader.QueueRequest;
 import dev.balsa.broker.queue.leader.QueueResult;
 import dev.balsa.common.compression.Decompressor;
@@ -45,7 +46,7 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
                 demand.maxRecords(),
                 demand.maxBytes(),
                 QueueRequest.Mode.UNCOMPRESSED);
-        return replica.queues().share(request).thenCompose(result -> respond(result, demand));
+        return PartitionQueues.of(replica).share(request).thenCompose(result -> respond(result, demand));
     }
 
     private CompletableFuture<ReceiveResponse> respond(QueueResult result, Demand demand) {
@@ -117,12 +118,12 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
                         range.deliveryCount(),
                         range.acquisitionId()))
                 .toList();
-        var _ = replica.queues().undo(queueId, rest);
+        var _ = PartitionQueues.of(replica).undo(queueId, rest);
     }
 
     @Override
     public CompletableFuture<?> watch() {
-        return replica.queues().watch(queueId, 1);
+        return PartitionQueues.of(replica).watch(queueId, 1);
     }
 
     @Override

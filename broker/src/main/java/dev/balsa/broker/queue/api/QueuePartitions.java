@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.broker.queue.leader.QueueStats;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.DescribeQueuePartitionsRequest;
@@ -123,7 +124,7 @@ public final class QueuePartitions {
     }
 
     private static CompletableFuture<Map<Long, QueueStats>> sample(PartitionReplica replica) {
-        return replica.queues()
+        return PartitionQueues.of(replica)
                 .stats()
                 .thenApply(all -> all.stream().collect(Collectors.toMap(QueueStats::queueId, stats -> stats)));
     }

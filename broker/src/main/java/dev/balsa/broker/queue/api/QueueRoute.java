@@ -12,6 +12,7 @@ import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.leader.AcquiredRange;
+import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.ReceiveResponse;
@@ -126,7 +127,7 @@ final class QueueRoute {
         }
         return switch (route(deliveries.getFirst().getPartition())) {
             case PartitionRouter.Target.Local(PartitionReplica replica) ->
-                Futures.attempt(() -> replica.queues().undo(queue.id(), ranges(deliveries)));
+                Futures.attempt(() -> PartitionQueues.of(replica).undo(queue.id(), ranges(deliveries)));
             case PartitionRouter.Target.Remote remote ->
                 forwards
                         ? shared.peers().undo(remote.leader().leaderId(), queue.id(), deliveries)

@@ -34,7 +34,7 @@ record SharePartition(String topic, QueueImage queue, PartitionQueues queues) {
                                     + "; subscribe to it first, or wait a moment")
                     .toException();
         }
-        return new SharePartition(topic, queue, replica.queues());
+        return new SharePartition(topic, queue, PartitionQueues.of(replica));
     }
 
     /** Returns the other brokers that lead partitions of the group's queues. */

@@ -1,7 +1,8 @@
 package dev.balsa.broker.queue.leader;
 
-import dev.balsa.broker.partition.state.CommittedProducers;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -11,38 +12,37 @@ import org.slf4j.LoggerFactory;
  * about compacted and tiered records, so it would skip unfinished ones, or restart the queues on all replicas. Event
  * loop only, unless noted.
  */
-public final class LostQueueState {
+final class LostQueueState {
     private static final Logger LOG = LoggerFactory.getLogger(LostQueueState.class);
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final QueueHost host;
-    private final CommittedProducers producers;
-    private final PartitionLog log;
-    private volatile String problem = "";
+    private volatile Optional<Failure> problem = Optional.empty();
     private long nextConfirmNanos;
     private boolean wasLost;
 
-    public LostQueueState(QueueHost host, CommittedProducers producers, PartitionLog log) {
+    LostQueueState(QueueHost host) {
         this.host = host;
-        this.producers = producers;
-        this.log = log;
+
         this.nextConfirmNanos = host.clock().nanos();
     }
 
     /** Empty unless the loss affects a queue. Thread-safe. */
-    public String problem() {
+    Optional<Failure> problem() {
         return problem;
     }
 
     boolean isLost() {
-        return producers.queuesLostOffset() > 0;
+        return host.committed().lostOffset() > 0;
     }
 
-    String describe() {
-        return "a replica of " + host.partition() + " has lost the state of its queues before offset "
-                + producers.queuesLostOffset()
-                + " and does not serve them; reassign the partition away from its broker and"
-                + " back. If no replica has the state, stop the consumers and delete all queues of the topic";
+    Failure describe() {
+        return Failure.of(
+                ErrorReason.NO_LEADER,
+                "a replica of " + host.partition() + " has lost the state of its queues before offset "
+                        + host.committed().lostOffset()
+                        + " and does not serve them; reassign the partition away from its broker and"
+                        + " back. If no replica has the state, stop the consumers and delete all queues of the topic");
     }
 
     long sleepNanos() {
@@ -52,12 +52,11 @@ public final class LostQueueState {
     /** Returns whether the loss has just ended. */
     boolean tick() {
         boolean isAffected = isLost() && !host.policies().isEmpty();
-        if (isAffected || !problem.isEmpty()) {
+        if (isAffected || problem.isPresent()) {
             if (problem.isEmpty()) {
-                LOG.error("{}", describe());
+                LOG.error("{}", describe().message());
             }
-            problem = isAffected ? describe() : "";
-            log.setYieldsLeadership(isAffected);
+            problem = isAffected ? Optional.of(describe()) : Optional.empty();
         }
         if (isLost() && !isAffected && host.clock().nanos() - nextConfirmNanos >= 0) {
             forgetIfWithoutQueues();
@@ -75,7 +74,7 @@ public final class LostQueueState {
                 .get()
                 .thenAccept(isCurrent -> host.group().execute(() -> {
                     if (isCurrent && host.policies().isEmpty()) {
-                        producers.forgetQueueLoss();
+                        host.committed().forgetLoss();
                     }
                 }));
     }

@@ -1,6 +1,9 @@
 package dev.balsa.broker.queue.leader;
 
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.PartitionReplica;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -9,6 +12,10 @@ import java.util.concurrent.CompletableFuture;
  * metadata lacks the queue. They have no deadline; cancel or complete a future to abandon its call.
  */
 public interface PartitionQueues {
+    static PartitionQueues of(PartitionReplica replica) {
+        return replica.component(PartitionQueues.class);
+    }
+
     /**
      * Acknowledges and then acquires records, and completes after the commit. Does not wait for new records, and only
      * briefly for a slow read. If the call is abandoned, its acquisitions are undone.
@@ -55,6 +62,9 @@ public interface PartitionQueues {
 
     /** Reports that a queue of this topic was created or deleted, or that its options changed. */
     void onMetadataChanged();
+
+    /** Describes a loss of this replica's state that affects a queue, with the remedy. */
+    Optional<Failure> lostState();
 
     record Moved(long oldStartOffset, long newStartOffset) {}
 }

@@ -1,13 +1,34 @@
 package dev.balsa.broker.queue.leader;
 
-import dev.balsa.broker.limit.HeapBudget;
-import java.util.concurrent.CompletableFuture;
+import dev.balsa.broker.partition.PartitionDependencies;
+import dev.balsa.broker.partition.PartitionFeature;
+import dev.balsa.broker.partition.ReplicaComponent;
+import dev.balsa.broker.partition.ReplicaContext;
+import dev.balsa.broker.partition.state.StateSection;
+import dev.balsa.broker.queue.state.QueueSection;
 
-/** The broker-wide dependencies of queues. */
-public record QueueFeature(QueuePolicies policies, DeadLetterSink deadLetters, QueueMemory memory) {
-    /** For a broker without queues. */
-    public static QueueFeature none() {
-        return new QueueFeature(
-                QueuePolicies.NONE, _ -> new CompletableFuture<>(), new QueueMemory(new HeapBudget(0)));
+/** Adds queues to every partition replica, and holds what they share within a broker. */
+public record QueueFeature(QueuePolicies policies, DeadLetterSink deadLetters, QueueMemory memory)
+        implements PartitionFeature {
+    @Override
+    public StateSection newSection() {
+        return new QueueSection();
+    }
+
+    @Override
+    public ReplicaComponent newComponent(ReplicaContext replica) {
+        PartitionDependencies broker = replica.broker();
+        return new QueuePath(new QueueHost(
+                replica.group(),
+                replica.log().descriptor().topicId(),
+                replica.partition(),
+                replica.leadership(),
+                replica.reads(),
+                replica.state().section(QueueSection.class),
+                broker.clock(),
+                broker.coldReads().general(),
+                broker.retention(),
+                this,
+                broker.branches()));
     }
 }

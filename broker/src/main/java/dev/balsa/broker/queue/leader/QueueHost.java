@@ -5,7 +5,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.fetch.ReadPath;
-import dev.balsa.broker.queue.state.QueueStates;
+import dev.balsa.broker.queue.state.QueueSection;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -15,26 +15,21 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a replica that its queues use.
  *
- * @param hasState whether there is a committed state, without allocating it
- * @param committed the committed state, which a snapshot replaces
  * @param decoders decompresses batches; may reject tasks
  */
-public record QueueHost(
+record QueueHost(
         RaftGroup group,
         UUID topicId,
         PartitionId partition,
         PartitionLeadership leadership,
         ReadPath reads,
-        BooleanSupplier hasState,
-        Supplier<QueueStates> committed,
+        QueueSection committed,
         MonotonicClock clock,
         Executor decoders,
         RetentionDependencies retention,

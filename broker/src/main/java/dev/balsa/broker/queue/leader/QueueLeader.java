@@ -3,9 +3,9 @@ package dev.balsa.broker.queue.leader;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.queue.state.QueueChange;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.RecordStatus;
-import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
@@ -78,7 +78,8 @@ final class QueueLeader {
     }
 
     private QueueLeaderState open(QueuePolicy policy) {
-        return queues.computeIfAbsent(policy.queueId(), id -> new QueueLeaderState(host, clock, policy, () -> wake(id)));
+        return queues.computeIfAbsent(
+                policy.queueId(), id -> new QueueLeaderState(host, clock, policy, () -> wake(id)));
     }
 
     CompletableFuture<QueueStats> describe(QueuePolicy policy) {
@@ -90,7 +91,7 @@ final class QueueLeader {
     void onMetadataChanged() {
         for (QueuePolicy policy : host.policies()) {
             // After a forced recovery, a start beyond the end must move before new records take the offsets below it.
-            if (host.committed().get().find(policy.queueId()) != null
+            if (host.committed().queues().find(policy.queueId()) != null
                     || policy.startOffset() > host.reads().highWatermark()) {
                 open(policy);
             }
@@ -102,7 +103,7 @@ final class QueueLeader {
 
     private void confirmDeletions() {
         confirmNanos = QueueClock.NEVER;
-        List<Long> unknown = host.committed().get().ids().stream()
+        List<Long> unknown = host.committed().queues().ids().stream()
                 .filter(id -> host.policy(id) == null)
                 .toList();
         boolean isNeeded =
@@ -134,7 +135,7 @@ final class QueueLeader {
 
     /** A queue without state is unused or deleted. Starting a deleted one would deliver its accepted records again. */
     private boolean mayBeDeleted(long queueId) {
-        return !knowsEarlierDeletions && host.committed().get().find(queueId) == null;
+        return !knowsEarlierDeletions && host.committed().queues().find(queueId) == null;
     }
 
     /** The log's start, end or last stable offset may have moved. */
@@ -204,7 +205,7 @@ final class QueueLeader {
 
     /** The topic still has the records, but nothing else tells which of them had failed. */
     private void logUnwrittenLetters(long queueId) {
-        QueueState state = host.committed().get().find(queueId);
+        QueueState state = host.committed().queues().find(queueId);
         if (state != null && state.count(RecordStatus.DEAD_LETTERING) > 0) {
             LOG.warn(
                     "The deleted queue {} leaves {} records of {} without a confirmed dead letter, at offsets {}",

@@ -58,7 +58,7 @@ final class QueueLeaderState {
         this.clock = clock;
         this.wake = wake;
         this.share = host.shared().memory().shares.open(policy.queueId());
-        this.working = new WorkingState(host.committed().get().find(policy.queueId()), policy, share);
+        this.working = new WorkingState(host.committed().queues().find(policy.queueId()), policy, share);
         this.decider = new QueueDecider(working, clock, host.leadership().term());
         this.deadLetters = new DeadLetterPath(host, working, clock, wake);
         this.watches = new AvailabilityWatches(clock);

@@ -35,7 +35,7 @@ public final class QueueNotifier implements MetadataListener {
                 .flatMap(id -> Stream.ofNullable(after.topic(id)))
                 .flatMap(topic -> topic.partitions().stream())
                 .flatMap(partition -> Stream.ofNullable(replicas.find(partition.group())))
-                .forEach(replica -> replica.queues().onMetadataChanged());
+                .forEach(replica -> PartitionQueues.of(replica).onMetadataChanged());
     }
 
     private static boolean isNewOrChanged(QueueImage queue, MetadataImage before, MetadataImage after) {

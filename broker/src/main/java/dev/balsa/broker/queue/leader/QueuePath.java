@@ -2,19 +2,25 @@ package dev.balsa.broker.queue.leader;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.queue.state.QueuePayload;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.runtime.NextTick;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a replica's queues to their callers and to Raft. Event loop only, except for {@link PartitionQueues}. */
-public final class QueuePath implements PartitionQueues {
-    /** The token of all SHARE proposals. */
-    public static final long TOKEN = Long.MIN_VALUE;
+final class QueuePath implements PartitionQueues, ReplicaComponent {
+    /** The token of all QUEUE proposals. */
+    static final long TOKEN = ReplicaComponent.token(QueuePayload.KIND);
+
+    /** The interval between the ticks of an idle group that is awake. */
+    private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private interface Call<T> {
         void start(QueueLeader leader, CompletableFuture<T> done) throws FailureException;
@@ -30,8 +36,8 @@ public final class QueuePath implements PartitionQueues {
     private boolean hasLogChanged;
     private long chargedBytes;
 
-    public QueuePath(QueueHost host, LostQueueState loss) {
-        this.loss = loss;
+    QueuePath(QueueHost host) {
+        this.loss = new LostQueueState(host);
         this.host = host;
     }
 
@@ -95,7 +101,7 @@ public final class QueuePath implements PartitionQueues {
         if (isReady
                 && !loss.isLost()
                 && (leader != null
-                        || host.hasState().getAsBoolean()
+                        || host.committed().hasQueues()
                         || !host.policies().isEmpty())) {
             leader().onMetadataChanged();
         }
@@ -123,7 +129,7 @@ public final class QueuePath implements PartitionQueues {
                 throw (leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader()).toException();
             }
             if (loss.isLost()) {
-                throw Failure.of(ErrorReason.NO_LEADER, loss.describe()).toException();
+                throw loss.describe().toException();
             }
             call.start(leader(), done);
         } catch (FailureException e) {
@@ -138,7 +144,7 @@ public final class QueuePath implements PartitionQueues {
         return leader;
     }
 
-    /** Call it after the entry has been applied to the reads and to the committed state. */
+    @Override
     public void onCommitted(Entry entry) {
         if (!isReady) {
             isReady = host.leadership().isLeaderIn(entry.term());
@@ -150,27 +156,29 @@ public final class QueuePath implements PartitionQueues {
         }
     }
 
-    /** Call it after a batch of entries, a snapshot or a halt. */
+    @Override
     public void onStateChanged() {
         if (hasLogChanged && leader != null) {
             leader.onLogChanged();
         }
         hasLogChanged = false;
-        long bytes = host.leadership().isHalted() || !host.hasState().getAsBoolean()
+        long bytes = host.leadership().isHalted() || !host.committed().hasQueues()
                 ? 0
-                : host.committed().get().heapBytes();
+                : host.committed().queues().heapBytes();
         if (bytes != chargedBytes) {
             host.shared().memory().state.add(bytes - chargedBytes);
             chargedBytes = bytes;
         }
     }
 
-    public void onRejected(RejectReason reason) {
-        if (leader != null) {
+    @Override
+    public void onRejected(long token, RejectReason reason) {
+        if (token == TOKEN && leader != null) {
             leader.onRejected(reason);
         }
     }
 
+    @Override
     public void onLeadershipLost() {
         isReady = false;
         if (leader != null) {
@@ -179,21 +187,31 @@ public final class QueuePath implements PartitionQueues {
         }
     }
 
-    public void tick() {
+    /** Wakes the group when a lock, a delay or a retry is due. */
+    @Override
+    public NextTick tick(long nowNanos) {
         if (loss.tick()) {
             followMetadata();
         }
         if (leader != null) {
             leader.tick();
         }
+        long sleepNanos = leader == null ? loss.sleepNanos() : leader.sleepNanos();
+        return new NextTick(sleepNanos, sleepNanos > IDLE_TICK_NANOS, /* isPolled= */ false);
     }
 
-    /** The time until a lock, a delay or a retry is due, or {@link Long#MAX_VALUE}. */
-    public long sleepNanos() {
-        return leader == null ? loss.sleepNanos() : leader.sleepNanos();
-    }
-
+    @Override
     public boolean hasWaitingClients() {
         return leader != null && leader.isWatched();
+    }
+
+    @Override
+    public boolean yieldsLeadership() {
+        return loss.problem().isPresent();
+    }
+
+    @Override
+    public Optional<Failure> lostState() {
+        return loss.problem();
     }
 }

@@ -34,7 +34,7 @@ final class QueueReporter {
     /** Counts deleted records as expired even before a round has finished them. Never fails. */
     CompletableFuture<QueueStats> describe(QueuePolicy policy, @Nullable QueueLeaderState queue, String problem) {
         QueueState state = Objects.requireNonNullElseGet(
-                host.committed().get().find(policy.queueId()),
+                host.committed().queues().find(policy.queueId()),
                 () -> new QueueState(Math.min(policy.startOffset(), host.reads().highWatermark())));
         long logStartOffset = host.reads().startOffset();
         long endOffset = host.reads().endOffset(policy.isolation());

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** Writes a SHARE payload or a saved row: a version, followed by unsigned varints. */
+/** Writes a QUEUE payload or a saved row: a version, followed by unsigned varints. */
 final class ChangeWriter {
     static final int VERSION = 2;
 

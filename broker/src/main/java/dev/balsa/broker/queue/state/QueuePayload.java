@@ -4,7 +4,7 @@ import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes changes as the payloads of SHARE entries. Not thread-safe. */
+/** Encodes changes as the payloads of QUEUE entries. Not thread-safe. */
 public final class QueuePayload {
     public static final EntryKind KIND = EntryKind.progress(64);
 

@@ -27,7 +27,7 @@ public final class QueueStates {
         return states;
     }
 
-    /** Applies the payload of a SHARE entry, which must be new to this state. */
+    /** Applies the payload of a QUEUE entry, which must be new to this state. */
     public void apply(ByteBuffer payload) {
         ChangeReader in = new ChangeReader(payload);
         while (in.hasMore()) {
@@ -102,7 +102,7 @@ public final class QueueStates {
     }
 
     /** Returns the row for a restored cluster, in which no earlier delivery can be acknowledged. */
-    public static byte[] withoutLocks(byte[] row) {
+    static byte[] withoutLocks(byte[] row) {
         QueueState state = QueueState.decode(row);
         for (RecordRange range : state.ranges()) {
             if (range.lastLock() != null) {
@@ -114,7 +114,7 @@ public final class QueueStates {
     }
 
     /** Returns the row for a log that ends at this offset. */
-    public static byte[] truncated(byte[] row, long endOffset) {
+    static byte[] truncated(byte[] row, long endOffset) {
         QueueState state = QueueState.decode(row);
         state.apply(new QueueChange.Truncate(endOffset));
         return state.encode();

@@ -1,9 +1,12 @@
 package dev.balsa.broker.queue.state;
 
-import com.google.protobuf.ByteString;
+import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.StateRow;
+import dev.balsa.broker.replication.store.StateKeys;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -11,65 +14,63 @@ import java.util.function.UnaryOperator;
 /**
  * The encoded {@link QueueStates} of a partition, or the changes to them. Immutable.
  *
+ * @param states by queue id; a value is empty in a change that removes the queue
  * @param lostOffset 0, unless this replica has lost its state. It may then be wrong about which records before this
  *     offset are finished.
  */
-public record SavedQueues(List<Row> rows, long lostOffset) {
-    public static final SavedQueues NONE = new SavedQueues(List.of(), 0);
+public record SavedQueues(SortedMap<Long, byte[]> states, long lostOffset) {
+    public static final SavedQueues NONE = new SavedQueues(Collections.emptySortedMap(), 0);
 
-    /** @param state empty in a change that removes the queue */
-    public record Row(long queueId, ByteString state) {
-        byte[] encode() {
-            return ByteBuffer.allocate(Long.BYTES + state.size())
-                    .putLong(queueId)
-                    .put(state.asReadOnlyByteBuffer())
-                    .array();
-        }
+    private static final int STATES_TAG = 18;
+    private static final int LOST_TAG = 19;
 
-        /** @throws IllegalArgumentException if the row is malformed */
-        static Row decode(byte[] bytes) {
-            Row row = new Row(number(bytes), ByteString.copyFrom(bytes, Long.BYTES, bytes.length - Long.BYTES));
-            var _ = QueueStates.of(Map.of(row.queueId, row.state.toByteArray()));
-            return row;
-        }
-    }
-
-    public SavedQueues {
-        rows = List.copyOf(rows);
-    }
-
-    static SavedQueues of(SortedMap<Long, byte[]> rows, long lostOffset) {
+    /** @throws IllegalArgumentException if the lost offset is malformed */
+    public static SavedQueues of(SavedState saved) {
+        SortedMap<Long, byte[]> states = new TreeMap<>();
+        saved.table(STATES_TAG).forEach(row -> states.put(row.key(), row.value()));
         return new SavedQueues(
-                rows.entrySet().stream()
-                        .map(row -> new Row(row.getKey(), ByteString.copyFrom(row.getValue())))
-                        .toList(),
-                lostOffset);
+                states,
+                saved.table(LOST_TAG)
+                        .mapToLong(row -> number(row.value()))
+                        .findFirst()
+                        .orElse(0));
     }
 
-    /** @throws IllegalArgumentException if the bytes do not start with a number */
-    static long number(byte[] bytes) {
-        if (bytes.length < Long.BYTES) {
-            throw new IllegalArgumentException("a row of the queue state cannot have " + bytes.length + " bytes");
+    private static long number(byte[] bytes) {
+        if (bytes.length != Long.BYTES) {
+            throw new IllegalArgumentException("the lost offset of queues cannot have " + bytes.length + " bytes");
         }
         return ByteBuffer.wrap(bytes).getLong();
     }
 
-    QueueStates decode() {
-        return QueueStates.of(map(UnaryOperator.identity()));
+    public List<StateRow> toRows() {
+        return changesSince(0);
+    }
+
+    /** Returns the rows of the queues, and that of the lost offset if it differs from the saved one. */
+    List<StateRow> changesSince(long savedLostOffset) {
+        List<StateRow> rows = new ArrayList<>();
+        states.forEach((id, state) ->
+                rows.add(state.length == 0 ? StateRow.removal(STATES_TAG, id) : StateRow.of(STATES_TAG, id, state)));
+        if (lostOffset != savedLostOffset) {
+            rows.add(StateRow.of(LOST_TAG, 0, StateKeys.value(lostOffset)));
+        }
+        return rows;
     }
 
     /** Truncates the state at this offset, because a forced recovery reuses the offsets from there. */
     SavedQueues truncatedTo(long endOffset) {
-        return of(map(row -> QueueStates.truncated(row, endOffset)), Math.min(lostOffset, endOffset));
+        return new SavedQueues(map(row -> QueueStates.truncated(row, endOffset)), Math.min(lostOffset, endOffset));
     }
 
-    SavedQueues withoutLocks() {
-        return of(map(QueueStates::withoutLocks), lostOffset);
+    /** Returns the state for a restored cluster, in which no earlier delivery can be acknowledged. */
+    public SavedQueues withoutLocks() {
+        return new SavedQueues(map(QueueStates::withoutLocks), lostOffset);
     }
 
     private SortedMap<Long, byte[]> map(UnaryOperator<byte[]> change) {
-        SortedMap<Long, byte[]> changed = new TreeMap<>();
-        rows.forEach(row -> changed.put(row.queueId, change.apply(row.state.toByteArray())));
+        SortedMap<Long, byte[]> changed = new TreeMap<>(states);
+        changed.replaceAll((_, state) -> change.apply(state));
         return changed;
     }
 }

@@ -1,4 +1,4 @@
-/** The replicated state of a partition's queues, which every replica derives from SHARE entries. */
+/** The replicated state of a partition's queues, which every replica derives from QUEUE entries. */
 @NullMarked
 package dev.balsa.broker.queue.state;
 

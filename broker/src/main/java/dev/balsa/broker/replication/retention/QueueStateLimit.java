@@ -4,8 +4,8 @@ import dev.balsa.log.SegmentExtent;
 import java.util.List;
 
 /**
- * Decides when the progress entries in a partition's segments take so much space that they are worth removing before their
- * records expire. All of them are superseded by the saved state of the queues.
+ * Decides when the progress entries in a partition's segments take so much space that they are worth removing before
+ * their records expire. All of them are superseded by the saved state of the queues.
  *
  * @param configuredBytes the limit per partition, or 0 for one that follows the size of its records
  */

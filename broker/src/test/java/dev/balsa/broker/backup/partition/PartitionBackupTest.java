@@ -268,7 +268,7 @@ class PartitionBackupTest {
         assertNull(late.replica(COPY));
         assertEquals(
                 RestoreProgress.Cause.BACKUP,
-                late.lifecycle.restores().getFirst().cause());
+                late.restores.progress().getFirst().cause());
 
         cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
         cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
@@ -330,17 +330,17 @@ class PartitionBackupTest {
         cluster.store.setDown(true);
         cluster.create("other", null, 1);
         cluster.leader("other");
-        assertFalse(node.lifecycle.restores().getFirst().error().isEmpty());
+        assertFalse(node.restores.progress().getFirst().error().isEmpty());
         assertNotEquals(
                 RestoreProgress.Cause.BACKUP,
-                node.lifecycle.restores().getFirst().cause());
+                node.restores.progress().getFirst().cause());
         node.disk.leaveFree(0);
         cluster.store.setDown(false);
-        cluster.runUntil(() -> node.lifecycle.restores().getFirst().cause() == RestoreProgress.Cause.SPACE);
+        cluster.runUntil(() -> node.restores.progress().getFirst().cause() == RestoreProgress.Cause.SPACE);
         node.disk.leaveFree(1 << 30);
 
         assertEquals(cluster.read(SOURCE), cluster.read(COPY));
-        assertEquals(List.of(), node.lifecycle.restores());
+        assertEquals(List.of(), node.restores.progress());
     }
 
     @Test
@@ -352,7 +352,7 @@ class PartitionBackupTest {
             cluster.commit(MetadataRecords.topicDeleted(cluster.topic(COPY).id()));
             cluster.runFor(200);
             assertEquals(Map.of(), files(1, COPY, ""));
-            assertEquals(List.of(), cluster.node(1).lifecycle.restores());
+            assertEquals(List.of(), cluster.node(1).restores.progress());
         }
     }
 

@@ -6,6 +6,7 @@ import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -29,13 +30,13 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
-import dev.balsa.broker.tiering.RemoteCache;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.state.StoredPartitionStates;
 import dev.balsa.broker.queue.leader.QueueFeature;
+import dev.balsa.broker.queue.leader.QueueMemory;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
@@ -47,6 +48,8 @@ import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.testing.TestState;
+import dev.balsa.broker.tiering.RemoteCache;
+import dev.balsa.broker.tiering.TieringFeature;
 import dev.balsa.broker.tiering.UploadQueue;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
@@ -115,6 +118,7 @@ final class SteppedCluster implements ObjectStorage {
         final MultiRaftHost host;
         final Replicas replicas;
         final ReplicaLifecycle lifecycle;
+        final RestoreQueue restores;
         final PartitionCaptures captures;
         private final StoredPartitionStates producers;
         private final NavigableMap<Long, List<Runnable>> tasks = new TreeMap<>();
@@ -142,18 +146,15 @@ final class SteppedCluster implements ObjectStorage {
                             worker,
                             Assertions::fail,
                             CatchUpThrottle.NONE));
-            producers = new StoredPartitionStates(state, new SnapshotFiles(disk, DATA), Runnable::run, Assertions::fail);
+            producers =
+                    new StoredPartitionStates(state, new SnapshotFiles(disk, DATA), Runnable::run, Assertions::fail);
             replicas = new Replicas(
                     host,
                     new PartitionDependencies(
                             clock,
                             producers,
                             (_, _, _, _) -> {},
-                            new ReadPools(
-                                    worker,
-                                    worker,
-                                    new RemoteCache(
-                                            SteppedCluster.this, HeapAccount.fixed(64 << 20), clock, this::schedule)),
+                            new ReadPools(worker, worker),
                             _ -> new NoReassignment(),
                             _ -> ReplicaFixture.DEFAULT_POLICY,
                             new RetentionDependencies(
@@ -164,11 +165,21 @@ final class SteppedCluster implements ObjectStorage {
                                     () -> CompletableFuture.completedFuture(true),
                                     RareBranches.NONE),
                             cleaner(),
-                            new UploadQueue(SteppedCluster.this, HeapAccount.fixed(64 << 20)),
-                            QueueFeature.none(),
+                            List.of(
+                                    new QueueFeature(
+                                            (_, _) -> List.of(),
+                                            _ -> new CompletableFuture<>(),
+                                            new QueueMemory(new HeapBudget(0))),
+                                    new TieringFeature(
+                                            new UploadQueue(SteppedCluster.this, HeapAccount.fixed(64 << 20)),
+                                            new RemoteCache(
+                                                    SteppedCluster.this,
+                                                    HeapAccount.fixed(64 << 20),
+                                                    clock,
+                                                    this::schedule))),
                             RareBranches.NONE),
                     ReplicaFixture.budgets());
-            lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
+            var dependencies = new LifecycleDependencies(
                     replicaId(id),
                     logs,
                     replicas,
@@ -177,13 +188,14 @@ final class SteppedCluster implements ObjectStorage {
                     producers,
                     PartitionSettings.DEFAULT,
                     RaftSettings.DEFAULT,
-                    SteppedCluster.this,
                     clock,
                     worker,
                     () -> true,
                     /* state= */ () -> {},
                     /* hasDiskFailed= */ () -> false,
-                    Assertions::fail));
+                    Assertions::fail);
+            restores = new RestoreQueue(dependencies, () -> image, SteppedCluster.this);
+            lifecycle = new ReplicaLifecycle(dependencies, restores);
             captures =
                     new PartitionCaptures(replicas, SteppedCluster.this, logs.scheduler(), this::schedule, CHUNK_BYTES);
             lifecycle.startExisting(MetadataImage.EMPTY);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.backup.partition.RestoreQueue;
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
@@ -21,6 +22,14 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
+import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -32,7 +41,6 @@ import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.queue.leader.QueueDependencies;
 import dev.balsa.broker.partition.state.StoredPartitionStates;
-import dev.balsa.broker.queue.leader.QueueFeature;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoObjectStorage;
@@ -102,6 +110,7 @@ class ReplicaLifecycleTest {
         final MultiRaftHost host;
         final Replicas replicas;
         final ReplicaLifecycle lifecycle;
+        final MetadataPublisher metadata;
 
         Instance() throws IOException {
             logs = LogDirectories.open(
@@ -118,7 +127,8 @@ class ReplicaLifecycleTest {
                             Runnable::run,
                             fatal::add,
                             CatchUpThrottle.NONE));
-            StoredPartitionStates producers = new StoredPartitionStates(memory, TestState.snapshots(), Runnable::run, fatal::add);
+            StoredPartitionStates producers =
+                    new StoredPartitionStates(memory, TestState.snapshots(), Runnable::run, fatal::add);
             replicas = new Replicas(
                     host,
                     new PartitionDependencies(
@@ -130,8 +140,7 @@ class ReplicaLifecycleTest {
                             group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().dependencies(new ManualClock()),
                             TestRetention.idleCleaner(),
-                            TestRetention.noUploads(),
-                            QueueFeature.none(),
+                            List.of(),
                             RareBranches.NONE),
                     ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(
@@ -148,7 +157,7 @@ class ReplicaLifecycleTest {
                             new TestRetention().dependencies(new ManualClock()),
                             fatal::add,
                             RareBranches.NONE));
-            lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
+            var dependencies = new LifecycleDependencies(
                     SELF,
                     logs,
                     replicas,
@@ -157,13 +166,17 @@ class ReplicaLifecycleTest {
                     producers,
                     PartitionSettings.DEFAULT,
                     RaftSettings.DEFAULT,
-                    new NoObjectStorage(new ObjectKeys("c"), 1),
                     System::nanoTime,
                     work::add,
                     () -> caughtUp,
                     /* state= */ () -> {},
                     /* hasDiskFailed= */ () -> false,
-                    fatal::add));
+                    fatal::add);
+            metadata = new MetadataPublisher(images.load());
+            lifecycle = new ReplicaLifecycle(
+                    dependencies,
+                    new RestoreQueue(dependencies, metadata::image, new NoObjectStorage(new ObjectKeys("c"), 1)));
+            metadata.listen(lifecycle);
             lifecycle.startExisting(images.load());
         }
 
@@ -219,7 +232,7 @@ class ReplicaLifecycleTest {
         MetadataDelta delta = builder.delta();
         TestState.save(images, delta);
         image = delta.image();
-        instance().lifecycle.onMetadataChange(delta);
+        instance().metadata.publish(delta);
     }
 
     private static MetadataRecord[] topicOfTwo() {
@@ -488,7 +501,7 @@ class ReplicaLifecycleTest {
         MetadataDelta again = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(List.of(topicOfTwo()))
                 .delta();
-        instance().lifecycle.onMetadataChange(again);
+        instance().metadata.publish(again);
         runWork();
         assertEquals(before, instance().replicas.find(MINE));
         assertFalse(images.tasks().containsKey(MINE));

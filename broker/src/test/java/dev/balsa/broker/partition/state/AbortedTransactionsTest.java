@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.state;
 
+import static dev.balsa.broker.partition.state.TestStates.assertSameState;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,9 +10,10 @@ import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.testing.MemoryStateStore;
+import dev.balsa.broker.testing.Batches;
+import dev.balsa.log.entry.ControlKinds;
+import dev.balsa.log.entry.ControlPayload;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,16 +21,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AbortedTransactionsTest {
-    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final long FIRST_PRODUCER = 1L << 52;
 
-    private CommittedProducers producers = new CommittedProducers(Long.MAX_VALUE, Saved.NONE, _ -> null);
+    private final TestStates states = new TestStates(Long.MAX_VALUE);
+    private final CommittedProducers producers = states.state.producers();
     private long index;
     private long offset;
 
@@ -37,11 +38,6 @@ class AbortedTransactionsTest {
     @ValueSource(longs = {1, 2, 3})
     void findsExactlyTheAbortedBatches(long seed) throws IOException {
         Random random = new Random(seed);
-        StoredPartitionStates store = new StoredPartitionStates(
-                new MemoryStateStore(),
-                new SnapshotFiles(new CrashFs(1), Path.of("/")),
-                Runnable::run,
-                Assertions::fail);
         List<Long> writers = new ArrayList<>();
         Set<Long> aborted = new HashSet<>();
         Map<Long, List<Long>> open = new HashMap<>();
@@ -61,23 +57,20 @@ class AbortedTransactionsTest {
             }
             if (step % 1_000 == 0) {
                 startOffset += random.nextInt(200);
-                producers.applyLogStart(++index, 0, startOffset);
-                store.save(GROUP, producers.takeChange(), () -> {});
-                Saved saved = store.load(GROUP);
-                assertEquals(producers.snapshot().aborted(), saved.aborted());
-                assertTrue(saved.transactions()
-                        .containsAll(producers.transactions().openRows()));
-                assertEquals(
-                        saved.aborted(),
-                        PartitionSnapshotCodec.decode(() -> PartitionSnapshotCodec.encode(saved), _ -> {})
-                                .aborted());
-                producers = new CommittedProducers(Long.MAX_VALUE, saved, key -> store.find(GROUP, key));
+                deleteBefore(startOffset);
+                List<AbortedChunk> chunks = producers.transactions().aborted().all();
+                List<TransactionState> openRows =
+                        List.copyOf(producers.transactions().openRows());
+                SavedState saved = states.reload();
+                assertEquals(chunks, producers.transactions().aborted().all());
+                assertEquals(openRows, List.copyOf(producers.transactions().openRows()));
+                assertEquals(chunks, AbortedChunk.allOf(TestStates.transferred(saved)));
                 long oldestOpen =
                         open.values().stream().mapToLong(List::getFirst).min().orElse(offset);
                 assertEquals(oldestOpen, producers.transactions().stableOffset(offset));
             }
         }
-        assertTrue(producers.snapshot().aborted().size() > 5);
+        assertTrue(producers.transactions().aborted().all().size() > 5);
         for (long from = startOffset, to; from < offset; from = to) {
             to = Math.min(offset, from + random.nextInt(1, 30));
             AbortedBatches found = producers.transactions().aborted().between(from, to);
@@ -86,8 +79,11 @@ class AbortedTransactionsTest {
             }
         }
 
-        store.replace(GROUP, new Saved(index + 1, List.of()));
-        assertEquals(new Saved(index + 1, List.of()), store.load(GROUP), "a snapshot replaces every row");
+        states.store.replace(TestStates.GROUP, new SavedState(index + 1, List.of()));
+        assertSameState(
+                new SavedState(index + 1, List.of()),
+                states.store.load(TestStates.GROUP),
+                "a snapshot replaces every row");
     }
 
     @Test
@@ -98,32 +94,25 @@ class AbortedTransactionsTest {
             mark(producerId, false);
         }
         assertTrue(producers.transactions().aborted().sizeBytes() < 6 * 10_000);
-        producers.applyLogStart(++index, 0, offset);
+        deleteBefore(offset);
         assertEquals(0, producers.transactions().aborted().sizeBytes());
     }
 
-    @Test
-    void snapshotWithoutTransactionsKeepsTheFormatOfOlderBrokers() throws IOException {
-        producers.apply(FIRST_PRODUCER, 0, false, new WrittenBatch(0, 0, offset++, 0, ++index, 1));
-        assertEquals(
-                1,
-                ByteBuffer.wrap(PartitionSnapshotCodec.encode(producers.snapshot())
-                                .readAllBytes())
-                        .getInt());
-        write(FIRST_PRODUCER);
-        assertEquals(
-                2,
-                ByteBuffer.wrap(PartitionSnapshotCodec.encode(producers.snapshot())
-                                .readAllBytes())
-                        .getInt());
-    }
-
     private void write(long producerId) {
-        producers.apply(producerId, 0, true, new WrittenBatch(0, 0, offset++, 0, ++index, 1));
+        states.state.apply(TestStates.data(Batches.transactional(producerId, 0, 0), ++index, offset++, 0));
     }
 
     private void mark(long producerId, boolean isCommit) {
         index++;
-        producers.apply(new TransactionMarker(producerId, (short) 0, index, isCommit, false), index, 0, offset);
+        states.apply(
+                ControlKinds.MARKER,
+                offset,
+                MarkerPayload.encode(new TransactionMarker(producerId, (short) 0, index, isCommit, false)));
+    }
+
+    private void deleteBefore(long startOffset) {
+        index++;
+        states.apply(
+                ControlKinds.LOG_START, offset, startOffset == 0 ? new byte[0] : ControlPayload.logStart(startOffset));
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.state;
 
+import static dev.balsa.broker.partition.state.TestStates.assertSameState;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -76,7 +77,7 @@ class PartitionSnapshotsTest {
                 AppendState.after(more).nextOffset(), follower.replica.view().highWatermark());
         save(leader);
         save(follower);
-        assertEquals(saved(leader.states), saved(follower.states));
+        assertSameState(saved(leader.states), saved(follower.states));
     }
 
     @Test
@@ -116,7 +117,7 @@ class PartitionSnapshotsTest {
         fixture.group.tick(fixture.clock);
     }
 
-    private static PartitionStateStore.Saved saved(MemoryPartitionStates states) {
+    private static SavedState saved(MemoryPartitionStates states) {
         return states.load(GROUP);
     }
 
@@ -127,10 +128,9 @@ class PartitionSnapshotsTest {
                 new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
         fixture.states.replace(
                 GROUP,
-                new PartitionStateStore.Saved(
-                        5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
+                TestStates.saved(5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
         snapshots(fixture).install(prefix);
-        assertEquals(new PartitionStateStore.Saved(9, List.of()), saved(fixture.states));
+        assertSameState(TestStates.saved(9, List.of()), saved(fixture.states));
         assertThrows(
                 IOException.class, () -> snapshots(fixture).open(prefix), "the replica has not applied this index");
     }
@@ -138,7 +138,7 @@ class PartitionSnapshotsTest {
     @Test
     void keepsStateInstalledBeforeCrash() throws IOException {
         MemoryPartitionStates states = new MemoryPartitionStates();
-        states.replace(GROUP, new PartitionStateStore.Saved(20, List.of()));
+        states.replace(GROUP, TestStates.saved(20, List.of()));
         ReplicaFixture fixture = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
         SnapshotMetadata prefix =
                 new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
@@ -151,13 +151,13 @@ class PartitionSnapshotsTest {
     void rejectsCorruptSnapshots() throws IOException {
         Random random = new Random(5);
         ProducerState row = new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 6)));
-        byte[] intact = PartitionSnapshotCodec.encode(new PartitionStateStore.Saved(7, List.of(row)))
-                .readAllBytes();
+        byte[] intact =
+                PartitionSnapshotCodec.encode(TestStates.saved(7, List.of(row))).readAllBytes();
         List<ProducerRow> decoded = new ArrayList<>();
         assertEquals(
                 7,
-                PartitionSnapshotCodec.decode(() -> new ByteArrayInputStream(intact), decoded::add)
-                        .appliedIndex());
+                PartitionSnapshotCodec.decode(
+                        () -> new ByteArrayInputStream(intact), one -> decoded.add(ProducerRow.of(one))));
         assertEquals(List.of(row), decoded);
         for (int i = 0; i < 2_000; i++) {
             byte[] corrupt = java.util.Arrays.copyOf(intact, 1 + random.nextInt(intact.length));

@@ -179,10 +179,10 @@ class ProducerEvictionTest {
         ReplicaFixture leader = filledLeader(Long.MAX_VALUE);
         RaftGroupId group = leader.replica.group();
         TransactionState open = TransactionState.initial(1).afterBatch((short) 0, 0, 1, 1);
-        states.save(group, new PartitionStateStore.Saved(1, List.of(), List.of(open), List.of()).asChange(), () -> {});
-        var resident = PartitionStateStore.Saved.of(2, List.of(), PRODUCERS, List.of(), CompactionState.NONE);
+        states.save(group, TestStates.saved(1, List.of(open)), () -> {});
+        var resident = new SavedState(2, List.of(), PRODUCERS);
         byte[] snapshot = states.openSnapshot(group, resident).read(1 << 20);
-        List<ProducerRow> rows = new ArrayList<>();
+        List<StateRow> rows = new ArrayList<>();
         PartitionSnapshotCodec.decode(() -> new ByteArrayInputStream(snapshot), rows::add);
         assertEquals(PRODUCERS, rows.size());
     }

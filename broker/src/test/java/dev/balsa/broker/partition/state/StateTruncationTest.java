@@ -6,41 +6,42 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
-import dev.balsa.broker.testing.MemoryPartitionStates;
-import dev.balsa.raft.RaftGroupId;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.testing.Batches;
+import dev.balsa.log.entry.ControlKinds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class StateTruncationTest {
-    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
-    private final MemoryPartitionStates store = new MemoryPartitionStates();
-    private final CommittedProducers producers =
-            new CommittedProducers(1_000, Saved.NONE, key -> store.find(GROUP, key));
-    /** Has no cache, so that every saved row is evicted. */
-    private final PartitionStateSaver saver =
-            new PartitionStateSaver(GROUP, producers, store, new ProducerBudget(0, 1 << 20, 1 << 20), Runnable::run);
+    private final TestStates states = new TestStates(1_000);
+    private final PartitionState state = states.state;
+    private final CommittedProducers producers = state.producers();
 
-    private long index;
     private long offset;
 
     private void write(long producerId, int sequence, boolean isTransactional) {
-        producers.apply(producerId, 0, isTransactional, new WrittenBatch(sequence, sequence, offset++, 0, ++index, 1));
+        CheckedBatch batch = isTransactional
+                ? Batches.transactional(producerId, 0, sequence)
+                : Batches.of(producerId, 0, sequence, 1);
+        state.apply(TestStates.data(batch, state.appliedIndex() + 1, offset++, 0));
     }
 
     private void end(long producerId, boolean isCommit) {
-        producers.apply(new TransactionMarker(producerId, (short) 0, 1, isCommit, true), ++index, 0, offset);
+        states.apply(
+                ControlKinds.MARKER,
+                offset,
+                MarkerPayload.encode(new TransactionMarker(producerId, (short) 0, 1, isCommit, true)));
     }
 
     private void truncate(long lastIndex, long endOffset) throws IOException {
-        saver.save();
-        StateTruncation.Result result = StateTruncation.truncate(producers, saver, lastIndex, endOffset);
-        assertTrue(saver.replace(result.state(), result.removedKeys(), producers::restore)
-                .isDone());
-        producers.restore(store.load(GROUP));
+        states.saver.save();
+        SavedState truncated =
+                state.captureTruncated(new StateSection.Truncation(lastIndex, endOffset, /* isEmpty= */ false));
+        assertTrue(states.saver.replace(truncated, state::restore).isDone());
+        state.restore(states.store.load(TestStates.GROUP));
     }
 
     @Test
@@ -50,7 +51,7 @@ class StateTruncationTest {
         write(2, 0, false);
         truncate(1, 1);
 
-        assertEquals(1, producers.appliedIndex());
+        assertEquals(1, state.appliedIndex());
         assertEquals(0, Objects.requireNonNull(producers.find(1)).last().lastSequence());
         assertNull(producers.find(2));
     }
@@ -80,9 +81,8 @@ class StateTruncationTest {
 
     @Test
     void compactionBoundaryInTheLostEntriesIsWithdrawn() throws IOException {
-        producers.restore(new Saved(90, List.of(), List.of(), List.of(), new CompactionState(80, 70, 90, 10), 0));
-        assertEquals(
-                new CompactionState(10, 10, 10, 10),
-                StateTruncation.truncate(producers, saver, 30, 20).state().compaction());
+        state.restore(new SavedState(90, new CompactionState(80, 70, 90, 10).toRows()));
+        truncate(30, 20);
+        assertEquals(new CompactionState(10, 10, 10, 10), state.compaction());
     }
 }

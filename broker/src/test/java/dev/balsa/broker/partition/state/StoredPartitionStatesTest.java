@@ -1,11 +1,11 @@
 package dev.balsa.broker.partition.state;
 
+import static dev.balsa.broker.partition.state.TestStates.assertSameState;
+import static dev.balsa.broker.partition.state.TestStates.saved;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.state.PartitionStateStore.Change;
-import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.RaftGroupId;
@@ -37,8 +37,8 @@ class StoredPartitionStatesTest {
         return new ProducerState(id, 0, List.of(new WrittenBatch(0, 0, index, 1_000, index, 1)));
     }
 
-    private static Change change(long appliedIndex, ProducerState... written) {
-        return new Saved(appliedIndex, List.of(written)).asChange();
+    private static SavedState change(long appliedIndex, ProducerState... written) {
+        return saved(appliedIndex, List.of(written));
     }
 
     private static SnapshotChunk chunk(EntryId snapshotId, long position, boolean isLast, int... bytes) {
@@ -68,35 +68,35 @@ class StoredPartitionStatesTest {
         store.load(GROUP);
         assertEquals(5, store.durableIndex(GROUP));
         StoredPartitionStates survivor = reopened(memory.crashed(1));
-        assertEquals(new Saved(5, List.of(producer(1, 5))), survivor.load(GROUP));
+        assertSameState(saved(5, List.of(producer(1, 5))), survivor.load(GROUP));
         assertEquals(5, survivor.durableIndex(GROUP), "it was read from files that survived");
         store.writeRequestedSnapshots();
         assertEquals(5, store.durableIndex(GROUP), "no flush was requested");
         store.flushSoon(GROUP);
         store.writeRequestedSnapshots();
         assertEquals(9, store.durableIndex(GROUP));
-        assertEquals(store.load(GROUP), reopened(new MemoryStateStore()).load(GROUP), "lost database");
-        assertEquals(store.load(GROUP), survivor.load(GROUP), "older database");
+        assertSameState(store.load(GROUP), reopened(new MemoryStateStore()).load(GROUP), "lost database");
+        assertSameState(store.load(GROUP), survivor.load(GROUP), "older database");
         store.delete(GROUP);
-        assertEquals(Saved.NONE, reopened(memory).load(GROUP));
+        assertSameState(SavedState.NONE, reopened(memory).load(GROUP));
         assertEquals(0, store.durableIndex(GROUP));
     }
 
     @Test
     void snapshotIsStagedAtomically() throws IOException {
-        Saved state = new Saved(44, List.of());
+        SavedState state = saved(44, List.of());
         int[] bytes = encode(state);
         store.stage(GROUP, chunk(AT, 0, false, bytes[0], bytes[1]));
         assertNull(store.staged(GROUP, AT), "the last chunk is missing");
         store.stage(GROUP, chunk(AT, 2, true, Arrays.copyOfRange(bytes, 2, bytes.length)));
-        assertEquals(state, store.staged(GROUP, AT));
+        assertSameState(state, store.staged(GROUP, AT));
         assertNull(store.staged(GROUP, new EntryId(41, 3)), "a different snapshot");
-        assertEquals(state, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
+        assertSameState(state, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
         store.stage(GROUP, chunk(AT, 0, false, 9));
         assertNull(store.staged(GROUP, AT), "a new transfer has started");
     }
 
-    private static int[] encode(Saved state) throws IOException {
+    private static int[] encode(SavedState state) throws IOException {
         byte[] bytes = PartitionSnapshotCodec.encode(state).readAllBytes();
         return IntStream.range(0, bytes.length).map(i -> bytes[i]).toArray();
     }
@@ -106,7 +106,7 @@ class StoredPartitionStatesTest {
         int count = 20_000;
         store.save(GROUP, change(5, producer(count, 5)), () -> {});
         store.flush();
-        Saved large = new Saved(
+        SavedState large = saved(
                 44, LongStream.range(0, count).mapToObj(id -> producer(id, 41)).toList());
         new SnapshotFiles(disk, Path.of("/")).write(GROUP, 44, () -> PartitionSnapshotCodec.encode(large));
         int before = memory.writes();
@@ -115,8 +115,8 @@ class StoredPartitionStatesTest {
         assertTrue(batches > 2, "the rows are written in several batches");
         for (int lost = 0; lost <= batches; lost++) {
             StoredPartitionStates survivor = reopened(memory.crashed(lost));
-            Saved loaded = survivor.load(GROUP);
-            assertEquals(count, loaded.producers().size() + loaded.evictedRows(), lost + " batches lost");
+            SavedState loaded = survivor.load(GROUP);
+            assertEquals(count, loaded.rows().size() + loaded.evictedRows(), lost + " batches lost");
             assertEquals(producer(count - 1, 41), survivor.find(GROUP, count - 1));
             assertNull(survivor.find(GROUP, count));
         }
@@ -126,17 +126,17 @@ class StoredPartitionStatesTest {
     void snapshotDurablyReplacesOldState() throws IOException {
         store.save(GROUP, change(5, producer(1, 5)), () -> {});
         store.stage(GROUP, chunk(AT, 0, true, 1));
-        Saved other = new Saved(44, List.of(producer(2, 41), producer(3, 44)));
+        SavedState other = saved(44, List.of(producer(2, 41), producer(3, 44)));
         store.replace(GROUP, other);
         assertEquals(44, store.durableIndex(GROUP));
         assertNull(store.staged(GROUP, AT));
         List<String> callbacks = new ArrayList<>();
         store.save(GROUP, change(12, producer(1, 12)), () -> callbacks.add("saved"));
         assertEquals(List.of("saved"), callbacks, "the callback still runs");
-        assertEquals(other, store.load(GROUP), "a late change to the replaced state is ignored");
-        assertEquals(other, reopened(memory.crashed(99)).load(GROUP));
+        assertSameState(other, store.load(GROUP), "a late change to the replaced state is ignored");
+        assertSameState(other, reopened(memory.crashed(99)).load(GROUP));
         store.save(GROUP, change(50, producer(2, 50)), () -> {});
-        assertEquals(new Saved(50, List.of(producer(2, 50), producer(3, 44))), store.load(GROUP));
+        assertSameState(saved(50, List.of(producer(2, 50), producer(3, 44))), store.load(GROUP));
         assertEquals(List.of(), failed);
     }
 }

@@ -6,8 +6,8 @@ import static dev.balsa.broker.queue.leader.QueueFixture.offsets;
 import static dev.balsa.broker.queue.leader.QueueFixture.receipts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
 import dev.balsa.broker.queue.leader.QueueAck.Type;
+import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
 import dev.balsa.broker.queue.leader.QueueResult.Attempt;
 import dev.balsa.testing.Copy;
 import java.util.List;

@@ -56,7 +56,7 @@ final class QueueFixture {
     record Attempt(DeadLetter letter, CompletableFuture<Void> done) {}
 
     final ReplicaFixture replica = new ReplicaFixture();
-    final PartitionQueues queues = replica.replica.queues();
+    final PartitionQueues queues = PartitionQueues.of(replica.replica);
     final List<Attempt> attempts = new ArrayList<>();
     private int term = 1;
 

@@ -1,15 +1,15 @@
 package dev.balsa.broker.queue.leader;
 
+import static dev.balsa.broker.queue.leader.QueueAck.Type.ACCEPT;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.REJECT;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.RELEASE;
+import static dev.balsa.broker.queue.leader.QueueAck.Type.RENEW;
 import static dev.balsa.broker.queue.leader.QueueFixture.ID;
 import static dev.balsa.broker.queue.leader.QueueFixture.LOCK_MS;
 import static dev.balsa.broker.queue.leader.QueueFixture.ORDERED;
 import static dev.balsa.broker.queue.leader.QueueFixture.UNORDERED;
 import static dev.balsa.broker.queue.leader.QueueFixture.offsets;
 import static dev.balsa.broker.queue.leader.QueueFixture.receipts;
-import static dev.balsa.broker.queue.leader.QueueAck.Type.ACCEPT;
-import static dev.balsa.broker.queue.leader.QueueAck.Type.REJECT;
-import static dev.balsa.broker.queue.leader.QueueAck.Type.RELEASE;
-import static dev.balsa.broker.queue.leader.QueueAck.Type.RENEW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

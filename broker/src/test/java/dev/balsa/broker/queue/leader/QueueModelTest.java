@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
 import dev.balsa.broker.queue.leader.QueueResult.Attempt;
+import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.broker.queue.state.QueueState;
 import dev.balsa.broker.queue.state.QueueStates;
 import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordStatus;
-import dev.balsa.broker.queue.state.QueuePayload;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -1,0 +1,19 @@
+package dev.balsa.broker.tiering;
+
+import dev.balsa.broker.partition.PartitionFeature;
+import dev.balsa.broker.partition.ReplicaComponent;
+import dev.balsa.broker.partition.ReplicaContext;
+import dev.balsa.broker.partition.state.StateSection;
+
+/** Adds tiered storage to every partition replica, and holds what they share within a broker. */
+public record TieringFeature(UploadQueue uploads, RemoteCache cache) implements PartitionFeature {
+    @Override
+    public StateSection newSection() {
+        return new TieringSection();
+    }
+
+    @Override
+    public ReplicaComponent newComponent(ReplicaContext replica) {
+        return new ReplicaTiering(replica, this);
+    }
+}
