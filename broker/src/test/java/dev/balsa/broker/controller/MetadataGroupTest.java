@@ -31,7 +31,6 @@ import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.testing.MemoryStateStore;
 import java.nio.ByteBuffer;
 import java.time.Instant;

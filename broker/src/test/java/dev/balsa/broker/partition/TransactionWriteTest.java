@@ -213,6 +213,7 @@ class TransactionWriteTest {
     void heldBatchTimesOut() {
         fixture.coordinator.responds = false;
         Produced held = write(0, 0);
+        fixture.group.tick(fixture.clock);
         assertFalse(fixture.group.nextTick(fixture.clock).isIdle());
         fixture.clock.advanceMs(ReplicaFixture.TIMEOUT_MS);
         fixture.group.tick(fixture.clock);

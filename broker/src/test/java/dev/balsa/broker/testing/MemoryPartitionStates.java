@@ -1,14 +1,9 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.producerstate.ProducerRow;
-import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.StoredProducers;
-import dev.balsa.broker.partition.state.ProducerRow;
 import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.partition.state.ProducerRow;
 import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.partition.state.StoredPartitionStates;
-import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;

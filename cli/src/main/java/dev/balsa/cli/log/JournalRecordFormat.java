@@ -42,7 +42,11 @@ final class JournalRecordFormat {
     private static String range(List<Entry> entries) {
         return entries.isEmpty()
                 ? "none"
-                : entries.getFirst() + " to " + entries.getLast() + ", "
+                : describe(entries.getFirst()) + " to " + describe(entries.getLast()) + ", "
                         + entries.stream().mapToLong(Entry::sizeBytes).sum() + " bytes";
+    }
+
+    private static String describe(Entry entry) {
+        return EntryKindNames.of(entry.kind()) + " " + entry.index() + "@" + entry.term();
     }
 }

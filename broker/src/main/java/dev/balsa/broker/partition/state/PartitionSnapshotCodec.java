@@ -53,8 +53,10 @@ public final class PartitionSnapshotCodec {
             protected byte @Nullable [] nextPiece() throws IOException {
                 if (!hasHeader) {
                     hasHeader = true;
-                    return checksummed(
-                            ByteBuffer.allocate(4 + 8).putInt(VERSION).putLong(appliedIndex));
+                    return checksummed(ByteBuffer.allocate(4 + 8)
+                            .putInt(VERSION)
+                            .putLong(appliedIndex)
+                            .array());
                 } else if (hasChecksum) {
                     return null;
                 }
@@ -72,12 +74,13 @@ public final class PartitionSnapshotCodec {
                         .put((byte) row.tag())
                         .putLong(row.key())
                         .putInt(value.length)
-                        .put(value));
+                        .put(value)
+                        .array());
             }
 
-            private byte[] checksummed(ByteBuffer piece) {
-                crc.update(piece.array());
-                return piece.array();
+            private byte[] checksummed(byte[] piece) {
+                crc.update(piece);
+                return piece;
             }
         };
     }

@@ -14,8 +14,6 @@ import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.config.QueueKeys;
-import dev.balsa.broker.queue.leader.ShareAck;
-import dev.balsa.broker.queue.leader.ShareRequest;
 import dev.balsa.broker.queue.leader.PartitionQueues;
 import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.queue.leader.QueueRequest;

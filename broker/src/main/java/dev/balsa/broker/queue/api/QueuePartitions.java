@@ -109,7 +109,7 @@ public final class QueuePartitions {
                 targets,
                 timeoutNanos,
                 (target, replica) -> isLinearizable
-                        ? replica.queues().describe(target.getQueueId())
+                        ? PartitionQueues.of(replica).describe(target.getQueueId())
                         : samples.computeIfAbsent(replica.group(), _ -> sample(replica))
                                 .thenCompose(all -> Optional.ofNullable(all.get(target.getQueueId()))
                                         .map(CompletableFuture::completedFuture)
@@ -148,7 +148,8 @@ public final class QueuePartitions {
         return fanOut(
                 targets,
                 timeoutNanos,
-                (target, replica) -> replica.queues().reset(target.getQueueId(), target.getOffset(), validateOnly),
+                (target, replica) ->
+                        PartitionQueues.of(replica).reset(target.getQueueId(), target.getOffset(), validateOnly),
                 forwarding,
                 (target, moved) -> QueueReset.newBuilder()
                         .setPartition(target.getPartition())

@@ -9,9 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataRecords;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.objectstore.StoredObjects;

@@ -5,11 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.partition.state.PartitionStateStore.Saved;
-import dev.balsa.broker.replication.statemachine.SnapshotFiles;
-import dev.balsa.log.crash.CrashFs;
-import dev.balsa.raft.RaftGroupId;
-import dev.balsa.testing.MemoryStateStore;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;

@@ -303,6 +303,7 @@ class QueueLeaderTest {
         var first = queue.queues.watch(ID, 1);
         var second = queue.queues.watch(ID, 1);
         expectNext();
+        replica.group.tick(replica.clock);
         assertTrue(replica.group.nextTick(replica.clock).isIdle());
         queue.produce("a");
         assertTrue(first.isDone());
