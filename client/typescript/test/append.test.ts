@@ -4,7 +4,7 @@ import { ProduceService } from '../src/gen/balsa/v1/produce_pb.js';
 import { EndOffsetMismatchError } from '../src/index.js';
 import { cancel, CONNECTION_LOST, Fixture, hold, NO_EFFECT, numbered, UNKNOWN } from './support.js';
 
-const { initProducer, produce } = ProduceService.method;
+const { produce } = ProduceService.method;
 
 const records = (...values: string[]) => values.map((value) => ({ value }));
 

@@ -238,7 +238,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} neither deletes nor compacts records, so its partitions keep growing.'
-          description: 'Restore its connections to the active controller and to a majority of the nodes, or finish the upgrade.'
+          description: 'Restore its connections to the active controller and to a majority of the nodes.'
 
       - alert: BalsaProduceErrors
         expr: |

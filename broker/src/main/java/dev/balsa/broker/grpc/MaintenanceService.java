@@ -3,10 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.routing.RedirectException;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.PeerCallException;
 import dev.balsa.broker.peer.PeerCalls;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
@@ -58,18 +55,8 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                 call -> handler.handle(call)
                         .exceptionallyCompose(
                                 error -> peers != null && Futures.cause(error) instanceof RedirectException redirect
-                                        ? forward(peers.onBehalfOf(call), redirect.brokerId(), method, request)
+                                        ? peers.onBehalfOf(call)
+                                                .call(redirect.brokerId(), method, request, FORWARD_TIMEOUT_NANOS)
                                         : CompletableFuture.failedFuture(error)));
-    }
-
-    static <Q, R> CompletableFuture<R> forward(
-            PeerCalls peers, int brokerId, MethodDescriptor<Q, R> method, Q request) {
-        // The target is known to have started, so a missing service means an older version and retries cannot help.
-        return peers.call(brokerId, method, request, FORWARD_TIMEOUT_NANOS)
-                .exceptionallyCompose(thrown -> PeerCallException.kindOf(thrown) == PeerCallException.Kind.NOT_SERVED
-                        ? Futures.failed(Failure.of(
-                                ErrorReason.UNSUPPORTED_VERSION,
-                                "broker " + brokerId + " has to serve this request but runs an older version of Balsa"))
-                        : CompletableFuture.failedFuture(thrown));
     }
 }

@@ -21,8 +21,6 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.PingRequest;
 import dev.balsa.proto.internal.v1.PingResponse;
 import dev.balsa.proto.internal.v1.ReportServiceGrpc;
-import dev.balsa.proto.v1.GetFeaturesRequest;
-import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
@@ -155,22 +153,6 @@ class GrpcPeerCallsTest {
         serve(network.local);
 
         assertThrows(IllegalArgumentException.class, () -> serve(network.local));
-    }
-
-    @Test
-    void maintenanceRequestForAMissingServiceIsNotRetriable() throws IOException {
-        network.start(CLUSTER, 2, _ -> {});
-
-        CompletableFuture<?> call = MaintenanceService.forward(
-                network.calls,
-                2,
-                MaintenanceServiceGrpc.getGetFeaturesMethod(),
-                GetFeaturesRequest.getDefaultInstance());
-
-        assertEquals(
-                ErrorReason.UNSUPPORTED_VERSION,
-                Futures.failure(assertThrows(CompletionException.class, call::join))
-                        .reason());
     }
 
     private void serve(PeerHandlers handlers) {

@@ -108,7 +108,6 @@ class StateRebuildTest {
         }
     }
 
-    /** This is also the first start on a data directory from a release without snapshot files. */
     @Test
     void missingSnapshotFilesAreRewrittenFromTheDatabase() throws Exception {
         try (LocalBrokers brokers = truncatedCluster(1)) {

@@ -246,11 +246,11 @@ public final class ControllerPeers implements ControllerLink {
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         local.liveness().onHeartbeat(request.getBrokerId());
-        if (request.getMaxReplicas() > 0) {
-            local.liveness()
-                    .onCapacityReported(
-                            known.id(), new BrokerCapacity(request.getMaxReplicas(), request.getMaxPartitions()));
-        }
+
+        local.liveness()
+                .onCapacityReported(
+                        known.id(), new BrokerCapacity(request.getMaxReplicas(), request.getMaxPartitions()));
+
         local.observers().accept(known.replicaId());
         BrokerHeartbeatResponse.Builder response =
                 BrokerHeartbeatResponse.newBuilder().setControllerId(local.brokerId());

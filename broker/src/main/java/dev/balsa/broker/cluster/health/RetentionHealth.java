@@ -20,7 +20,7 @@ public record RetentionHealth(MajorityClock clock, MetadataBarrier barrier) impl
         String message =
                 "broker " + brokerId + " has paused retention, because it cannot confirm its topic options with the"
                         + " active controller, or the time with a majority of the nodes; restore their"
-                        + " connections, or finish the upgrade";
+                        + " connections";
         return List.of(Problem.warning("RETENTION_PAUSED", brokerId, message));
     }
 

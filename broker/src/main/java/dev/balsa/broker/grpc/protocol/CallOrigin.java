@@ -107,17 +107,16 @@ public record CallOrigin(String host, String listener, String clientId) {
         return clientId.substring(0, Math.min(clientId.length(), Quotas.MAX_CLIENT_ID_CHARS));
     }
 
-    /** A broker of an older version sends only the name. */
     private static Principal principal(Metadata headers) {
         byte[] name = headers.get(PRINCIPAL);
         String credentialId = headers.get(CREDENTIAL_ID);
         String expiresAtMs = headers.get(EXPIRES_AT_MS);
-        return name == null
+        return name == null || credentialId == null || expiresAtMs == null
                 ? Principal.ANONYMOUS
                 : new Principal(
                         new String(name, StandardCharsets.UTF_8),
-                        credentialId == null ? 0 : Long.parseLong(credentialId),
-                        expiresAtMs == null ? Principal.NEVER : Long.parseLong(expiresAtMs));
+                        Long.parseLong(credentialId),
+                        Long.parseLong(expiresAtMs));
     }
 
     private static String remoteHost(ServerCall<?, ?> call) {

@@ -126,12 +126,9 @@ public final class GrpcErrors {
                 Failure.of(
                         ErrorReason.LEADERSHIP_LOST,
                         "the connection to broker " + brokerId + " failed; the outcome is unknown");
-            // A starting broker serves only discovery on its peer listener, and an older one lacks newer services.
+            // A starting broker serves only discovery on its peer listener.
             case UNIMPLEMENTED ->
-                Failure.of(
-                        ErrorReason.NO_LEADER,
-                        "broker " + brokerId
-                                + " is still starting or runs an older version of Balsa; wait for it or upgrade it");
+                Failure.of(ErrorReason.NO_LEADER, "broker " + brokerId + " is still starting; wait for it");
             default ->
                 Failure.of(
                         ErrorReason.INTERNAL,
