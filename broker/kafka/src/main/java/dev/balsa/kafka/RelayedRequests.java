@@ -1,8 +1,8 @@
 package dev.balsa.kafka;
 
-import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.frontend.BrokerApi;
+import dev.balsa.broker.frontend.Relay;
 import dev.balsa.kafka.admin.ControllerRelay;
 import dev.balsa.kafka.protocol.ApiTable;
 import java.util.concurrent.CompletableFuture;

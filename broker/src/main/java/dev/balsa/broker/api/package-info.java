@@ -1,7 +1,7 @@
 /**
  * The application layer: all client request logic, independent of any transport. A front end (such as gRPC) decodes a
  * request, calls one of the {@code *Api} classes with a {@link dev.balsa.broker.api.RequestContext}, and encodes
- * the result. {@link dev.balsa.broker.api.BrokerApi} holds them all; each lives in the subpackage of its feature.
+ * the result. Queues and backups have their APIs in their own packages, under the same rules.
  *
  * <p>API methods are thread-safe and never block. One that returns a future never throws: it fails the future with a
  * {@link dev.balsa.broker.error.FailureException}, or reports errors per partition. Futures may complete on a Raft

@@ -1,6 +1,5 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
@@ -10,6 +9,7 @@ import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.backup.BackupApi;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.proto.v1.BackupServiceGrpc;

@@ -1,12 +1,12 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.security.Authenticator;
 import java.time.Duration;

@@ -1,7 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
@@ -43,6 +41,8 @@ import dev.balsa.broker.api.routing.TopicAutoCreator;
 import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.frontend.BrokerApi;
+import dev.balsa.broker.frontend.Relay;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.produce.ProducePolicy;
@@ -70,7 +70,7 @@ record ApplicationLayer(
         PartitionPositions positions,
         ActivityHistory activity,
         TransactionLayer transactions,
-        BackupLayer backups,
+        BackupAssembly backups,
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
@@ -155,7 +155,7 @@ record ApplicationLayer(
                 new GroupApi(groups, machines.topics, offsets, peers.forwarding.groups(), clock, access, interception);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
-        var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
+        var backups = BackupAssembly.of(context, metadata, replication, machines, control, controller, access);
         var deliveryPeers = new DeliveryPeers(peers.forwarding);
         var lastDeliveries = new LastDeliveries(
                 brokerId, control.shareSessions, deliveryPeers, clock, threads::scheduleUnlessStopped);

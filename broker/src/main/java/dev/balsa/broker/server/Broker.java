@@ -1,12 +1,12 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -51,7 +51,7 @@ public final class Broker implements AutoCloseable {
     private final StateMachines machines;
     private final ControlPlane control;
     private final BrokerApi api;
-    private final BackupLayer backups;
+    private final BackupAssembly backups;
     private final AccessControl access;
     private final Listeners listeners;
     private final @Nullable BrokerMonitoring monitoring;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.frontend.BrokerApi;
+import dev.balsa.broker.frontend.Relay;
 import dev.balsa.broker.security.access.Principal;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;

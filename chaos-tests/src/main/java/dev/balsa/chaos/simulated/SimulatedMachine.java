@@ -1,8 +1,8 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BatchLimit;

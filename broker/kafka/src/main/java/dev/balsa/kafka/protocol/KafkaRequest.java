@@ -1,7 +1,7 @@
 package dev.balsa.kafka.protocol;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.frontend.BrokerApi;
 import java.util.Optional;
 
 /** The context of one Kafka request. It has no deadline, and is cancelled when its client disconnects. */

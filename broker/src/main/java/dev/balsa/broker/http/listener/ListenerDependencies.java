@@ -1,9 +1,9 @@
 package dev.balsa.broker.http.listener;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.security.BrokerSecurity;
 import java.util.function.BooleanSupplier;
 

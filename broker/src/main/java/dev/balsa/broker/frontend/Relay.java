@@ -1,7 +1,9 @@
-package dev.balsa.broker.api;
+package dev.balsa.broker.frontend;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;

@@ -1,5 +1,6 @@
-package dev.balsa.broker.api;
+package dev.balsa.broker.frontend;
 
+import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.admin.ClusterApi;

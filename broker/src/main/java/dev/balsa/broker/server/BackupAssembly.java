@@ -36,14 +36,14 @@ import dev.balsa.raft.RaftGroupId;
 import java.time.Duration;
 
 /** Connects backups and restores with this broker's replicas, its controller and the other brokers. */
-record BackupLayer(
+record BackupAssembly(
         BackupApi api,
         BackupParticipant participant,
         JobSupervisor jobs,
         BackupScheduler scheduler,
         GarbageCollector collector,
         StoreScrubber scrubber) {
-    static BackupLayer of(
+    static BackupAssembly of(
             BrokerContext context,
             MetadataSource metadata,
             Replication replication,
@@ -105,7 +105,7 @@ record BackupLayer(
         BackupPeers.serve(control.peers.handlers, participant);
         StorePeers.serve(control.peers.handlers, storeAgent);
         RestorePeers.serve(control.peers.handlers, agent);
-        return new BackupLayer(
+        return new BackupAssembly(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores, scrubber, suspects), access),
                 participant,
                 jobs,
