@@ -61,4 +61,9 @@ public record BrokerApi(
         SecurityApi security,
         AccessControl access,
         Relay relay,
-        MaintenanceApi maintenance) {}
+        MaintenanceApi maintenance) {
+    /** Ends the calls that would not notice by themselves that the broker is shutting down. */
+    public void stopWaiting() {
+        queues.stop();
+    }
+}

@@ -27,7 +27,6 @@ import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIdBlocks;
@@ -45,19 +44,6 @@ import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.frontend.Relay;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
-import dev.balsa.broker.partition.produce.ProducePolicy;
-import dev.balsa.broker.queue.api.DeadLetterWriter;
-import dev.balsa.broker.queue.api.DeliveryDependencies;
-import dev.balsa.broker.queue.api.DeliveryPeers;
-import dev.balsa.broker.queue.api.LastDeliveries;
-import dev.balsa.broker.queue.api.QueueAdminApi;
-import dev.balsa.broker.queue.api.QueueApi;
-import dev.balsa.broker.queue.api.QueueController;
-import dev.balsa.broker.queue.api.QueuePartitions;
-import dev.balsa.broker.queue.api.QueueResolver;
-import dev.balsa.broker.queue.api.RedriveApi;
-import dev.balsa.broker.queue.api.ShareFetchApi;
-import dev.balsa.broker.queue.api.StartOffsets;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -70,7 +56,7 @@ record ApplicationLayer(
         PartitionPositions positions,
         ActivityHistory activity,
         TransactionLayer transactions,
-        BackupAssembly backups,
+
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
@@ -78,6 +64,7 @@ record ApplicationLayer(
             Replication replication,
             StateMachines machines,
             ControlPlane control,
+            Features features,
             RequestObserver observer) {
         BrokerSettings settings = context.settings();
         BrokerStorage storage = context.storage();
@@ -133,19 +120,6 @@ record ApplicationLayer(
                 machines.topicDefaults,
                 replication::batchLimit,
                 access);
-        var startOffsets = new StartOffsets(partitions, positions, context.wallClock(), clock);
-        var queueController = new QueueController(control.controller, machines.controller, clock);
-        var queueResolver = new QueueResolver(
-                metadata,
-                queueController,
-                groupTypes,
-                startOffsets,
-                machines.metadataBarrier,
-                propagation,
-                threads.control());
-        var queuePartitions = new QueuePartitions(metadata, partitions, threads.control(), peers.control);
-        var queueAdmin = new QueueAdminApi(
-                metadata, queueResolver, queuePartitions, startOffsets, groupTypes, access, quotas, threads.calls());
         var fetch = new FetchApi(
                 partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
         var offsets = new OffsetApi(
@@ -155,27 +129,19 @@ record ApplicationLayer(
                 new GroupApi(groups, machines.topics, offsets, peers.forwarding.groups(), clock, access, interception);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
-        var backups = BackupAssembly.of(context, metadata, replication, machines, control, controller, access);
-        var deliveryPeers = new DeliveryPeers(peers.forwarding);
-        var lastDeliveries = new LastDeliveries(
-                brokerId, control.shareSessions, deliveryPeers, clock, threads::scheduleUnlessStopped);
-        var delivery = new DeliveryDependencies(
-                context.identity(),
-                metadata,
-                queueResolver,
-                partitions,
-                leaders::version,
-                deliveryPeers,
+        var core = new CoreServices(
+                replication,
+                machines,
+                control,
+                access,
                 quotas,
-                clock,
-                threads.control(),
-                new FairExecutor(threads.responses()),
-                new FairExecutor(threads.validation()),
-                context.wallClock(),
-                group -> ProducePolicy.of(metadata.image(), group, machines.topicDefaults, replication::batchLimit));
-        var queues = new QueueApi(delivery, access, interception);
-        var deadLetters = new DeadLetterWriter(delivery, memory, access);
-        machines.writeDeadLettersWith(deadLetters);
+                interception,
+                controller,
+                partitions,
+                positions,
+                groupTypes,
+                propagation);
+        QueueAssembly.Apis queues = features.queues().serve(core);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(
@@ -189,20 +155,10 @@ record ApplicationLayer(
                         quotas,
                         interception),
                 fetch,
-                new ShareFetchApi(
-                        new ShareFetchApi.Dependencies(
-                                metadata,
-                                partitions,
-                                access,
-                                quotas,
-                                interception,
-                                lastDeliveries,
-                                clock,
-                                threads.control()),
-                        control.shareSessions),
+                queues.shareFetch(),
                 new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
-                queues,
-                new RedriveApi(delivery, queues, queueAdmin, access),
+                queues.delivery(),
+                queues.redrive(),
                 new ReplicaSelector(metadata::image, settings.selectsReplicasByRack()),
                 groupApi,
                 classicGroups,
@@ -211,7 +167,7 @@ record ApplicationLayer(
                         groups,
                         metadata,
                         (request, group, topic) ->
-                                queueResolver.resolve(request, group, topic, QueueStart.QUEUE_START_UNSPECIFIED),
+                                queues.resolver().resolve(request, group, topic, QueueStart.QUEUE_START_UNSPECIFIED),
                         threads::scheduleUnlessStopped,
                         clock,
                         access),
@@ -220,7 +176,7 @@ record ApplicationLayer(
                 transactions.producers(),
                 new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access, interception),
                 admin,
-                queueAdmin,
+                queues.admin(),
                 new ConfigApi(
                         controller, metadata, propagation, machines.topicDefaults, settings.config(), brokerId, access),
                 new ElectionApi(
@@ -260,7 +216,7 @@ record ApplicationLayer(
                         threads.calls(),
                         access),
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
-                backups.api(),
+                features.backups().serve(core),
                 faults,
                 new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(
@@ -271,9 +227,6 @@ record ApplicationLayer(
         groupTypes.serve(peers.handlers);
         positions.serve(peers.handlers);
         api.relay().serve(peers.handlers, api);
-        queueController.serve(peers.handlers);
-        queuePartitions.serve(peers.handlers);
-        deliveryPeers.serve(peers.handlers, queues, api.shareFetch(), deadLetters);
-        return new ApplicationLayer(api, memory, positions, activity, transactions, backups, observer);
+        return new ApplicationLayer(api, memory, positions, activity, transactions, observer);
     }
 }

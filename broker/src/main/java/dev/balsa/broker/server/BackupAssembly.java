@@ -1,10 +1,9 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.backup.BackupApi;
 import dev.balsa.broker.backup.BackupDependencies;
 import dev.balsa.broker.backup.BackupHealth;
+import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.backup.BackupMetrics;
 import dev.balsa.broker.backup.BackupParticipant;
 import dev.balsa.broker.backup.BackupPeers;
@@ -20,11 +19,16 @@ import dev.balsa.broker.backup.StorePeers;
 import dev.balsa.broker.backup.StoreScrubber;
 import dev.balsa.broker.backup.Suspects;
 import dev.balsa.broker.backup.partition.PartitionCaptures;
+import dev.balsa.broker.backup.partition.RestoreProgress;
+import dev.balsa.broker.backup.partition.RestoreQueue;
 import dev.balsa.broker.backup.restore.BackupRestorer;
 import dev.balsa.broker.backup.restore.RestoreAgent;
 import dev.balsa.broker.backup.restore.RestoreDependencies;
 import dev.balsa.broker.backup.restore.RestorePeers;
+import dev.balsa.broker.cluster.replica.LifecycleDependencies;
+import dev.balsa.broker.cluster.replica.ReplicaInitializer;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.DeclaredOption;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
@@ -34,23 +38,34 @@ import dev.balsa.broker.objectstore.StoreWitnesses;
 import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.raft.RaftGroupId;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** Connects backups and restores with this broker's replicas, its controller and the other brokers. */
-record BackupAssembly(
-        BackupApi api,
-        BackupParticipant participant,
-        JobSupervisor jobs,
-        BackupScheduler scheduler,
-        GarbageCollector collector,
-        StoreScrubber scrubber) {
-    static BackupAssembly of(
-            BrokerContext context,
-            MetadataSource metadata,
-            Replication replication,
-            StateMachines machines,
-            ControlPlane control,
-            ControllerRouter controller,
-            AccessControl access) {
+final class BackupAssembly {
+    static final List<DeclaredOption> OPTIONS = BackupKeys.ALL;
+
+    private final BrokerContext context;
+    private final MetadataSource metadata;
+    private Supplier<List<RestoreProgress>> restoring = List::of;
+    private List<Runnable> periodicTasks = List.of();
+
+    BackupAssembly(BrokerContext context, MetadataSource metadata) {
+        this.context = context;
+        this.metadata = metadata;
+    }
+
+    /** Returns what builds the replicas of a restore before they start. */
+    ReplicaInitializer attach(LifecycleDependencies lifecycle) {
+        var queue = new RestoreQueue(lifecycle, metadata::image, context.objects());
+        restoring = queue::progress;
+        return queue;
+    }
+
+    /** Creates the API and the jobs, and serves the calls of other brokers. Call it before the first {@link #tick}. */
+    BackupApi serve(CoreServices core) {
+        StateMachines machines = core.machines();
+        ControlPlane control = core.control();
         ControlThread thread = context.threads()::scheduleUnlessStopped;
         var captures = new PartitionCaptures(
                 machines.replicas, context.objects(), context.storage().logs().scheduler(), thread::schedule);
@@ -95,31 +110,23 @@ record BackupAssembly(
         var agent = new RestoreAgent(
                 metadata,
                 machines.replicas,
-                machines::restores,
+                restoring,
                 machines.coordinators,
                 machines.transactions,
                 context.storage().logs().directories(),
                 context.clock());
-        Restores restores = restorer(context, replication, control, agent, thread);
+        Restores restores = restorer(core.replication(), control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
         BackupPeers.serve(control.peers.handlers, participant);
         StorePeers.serve(control.peers.handlers, storeAgent);
         RestorePeers.serve(control.peers.handlers, agent);
-        return new BackupAssembly(
-                new BackupApi(new BackupRequests(dependencies, controller, jobs, restores, scrubber, suspects), access),
-                participant,
-                jobs,
-                new BackupScheduler(dependencies, collector::mayDelete),
-                collector,
-                scrubber);
+        var scheduler = new BackupScheduler(dependencies, collector::mayDelete);
+        periodicTasks = List.of(participant::tick, jobs::tick, scheduler::tick, collector::tick, scrubber::tick);
+        return new BackupApi(
+                new BackupRequests(dependencies, core.controller(), jobs, restores, scrubber, suspects), core.access());
     }
 
-    private static Restores restorer(
-            BrokerContext context,
-            Replication replication,
-            ControlPlane control,
-            RestoreAgent agent,
-            ControlThread thread) {
+    private Restores restorer(Replication replication, ControlPlane control, RestoreAgent agent, ControlThread thread) {
         BrokerSettings settings = context.settings();
         int factor = settings.groupTopicReplicationFactor();
         return new BackupRestorer(new RestoreDependencies(
@@ -140,10 +147,6 @@ record BackupAssembly(
 
     /** Control thread only. */
     void tick() {
-        participant.tick();
-        jobs.tick();
-        scheduler.tick();
-        collector.tick();
-        scrubber.tick();
+        periodicTasks.forEach(Runnable::run);
     }
 }

@@ -51,7 +51,7 @@ public final class Broker implements AutoCloseable {
     private final StateMachines machines;
     private final ControlPlane control;
     private final BrokerApi api;
-    private final BackupAssembly backups;
+    private final Features features;
     private final AccessControl access;
     private final Listeners listeners;
     private final @Nullable BrokerMonitoring monitoring;
@@ -81,7 +81,8 @@ public final class Broker implements AutoCloseable {
                     fatal,
                     resources);
             replication = new Replication(context, metadata, node.prober(), membership.detector());
-            machines = new StateMachines(context, metadata, replication);
+            features = Features.of(context, metadata);
+            machines = new StateMachines(context, metadata, replication, features);
             control = new ControlPlane(
                     context, node, membership.detector(), metadata, replication, machines, this::registration);
             machines.metadataBarrier.connect(control.controller::readMetadataVersion);
@@ -96,9 +97,10 @@ public final class Broker implements AutoCloseable {
                     replication,
                     machines,
                     control,
+                    features,
                     requests == null ? RequestObserver.NONE : requests);
             api = layer.api();
-            backups = layer.backups();
+
             access = layer.api().access();
             listeners = new Listeners(context, node, replication, control, layer);
             monitoring = requests == null
@@ -228,11 +230,11 @@ public final class Broker implements AutoCloseable {
                         LogStartPoller.INTERVAL.toMillis(),
                         control.logStarts::poll),
                 schedule(InSyncAnnouncer.INTERVAL_MS, InSyncAnnouncer.INTERVAL_MS, replication::announceInSyncReplicas),
-                schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
+                schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.partitionStates::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,
                         REQUESTED_FLUSH_INTERVAL_MS,
-                        machines.producers::writeRequestedSnapshots));
+                        machines.partitionStates::writeRequestedSnapshots));
         // The control thread itself must outlive the Raft event loops, which submit work to it.
         resources.onClose("periodic tasks", () -> tasks.forEach(task -> task.cancel(false)));
     }
@@ -276,7 +278,7 @@ public final class Broker implements AutoCloseable {
         }
         stores.tick(machines.controller, metadata.image());
         machines.tick(control.controller, ready);
-        backups.tick();
+        features.tick();
         listeners.tick(ready
                 && (monitoring == null
                         || monitoring

@@ -2,7 +2,6 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.memory.HttpBudget;
-import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
 import dev.balsa.broker.config.BrokerConfig;
@@ -27,7 +26,6 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.retention.TopicPolicies;
-import dev.balsa.broker.queue.config.QueueKeys;
 import dev.balsa.broker.replication.retention.QueueStateLimit;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -61,7 +59,7 @@ import java.util.stream.Stream;
 /** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
     /** The options of the core and of every feature. */
-    public static final OptionCatalog OPTIONS = new OptionCatalog(List.of(QueueKeys.ALL, BackupKeys.ALL));
+    public static final OptionCatalog OPTIONS = Features.OPTIONS;
 
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;

@@ -28,9 +28,7 @@ import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.broker.security.BrokerTls;
-import dev.balsa.broker.tiering.TieringHealth;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -54,7 +52,6 @@ final class ControlPlane {
     final DiskMonitor disk;
     final ClientMemory memory;
     final FetchSessions fetchSessions;
-    final ShareSessions shareSessions;
     final ConnectionBudget connections;
     final ConditionMonitor conditions;
     final BrokerSession session;
@@ -107,7 +104,6 @@ final class ControlPlane {
                 () -> context.dependencies().ids().get().hashCode(),
                 context.clock(),
                 context.threads()::scheduleUnlessStopped);
-        shareSessions = new ShareSessions(context.heap().account(HeapUse.SHARE_SESSIONS));
         connections = connectionBudget(context, metadata);
         long maxOpenFiles = context.dependencies().files().maxOpenFiles();
         node.httpBudget()
@@ -119,7 +115,7 @@ final class ControlPlane {
         BrokerTls tls = node.security().tls();
         Monitors monitors = context.monitors();
         monitors.limits.add(memory::limits);
-        monitors.limits.add(() -> List.of(fetchSessions.usage(), shareSessions.usage(), connections.usage()));
+        monitors.limits.add(() -> List.of(fetchSessions.usage(), connections.usage()));
         if (context.settings().httpListener().isPresent()) {
             monitors.limits.add(node.httpBudget()::limits);
         }
@@ -185,7 +181,6 @@ final class ControlPlane {
                 context.clusterClock()::status,
                 conditions::limits,
                 context.settings().config(),
-                TieringHealth::status,
                 monitors.healthChecks,
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);

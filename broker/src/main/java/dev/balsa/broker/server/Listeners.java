@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.LocalServer;
@@ -10,7 +11,6 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.peer.transport.TransportSettings;
-import dev.balsa.broker.queue.api.QueueApi;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;
@@ -63,10 +63,7 @@ final class Listeners {
                 context.clock());
         clientServer = bindClientServer(control, layer, services);
         context.resources().awaitOnClose("client listener", GrpcServers.shutdownNow(clientServer));
-        context.resources()
-                .awaitOnClose(
-                        "client calls",
-                        shutdown -> drain(replication.host, layer.api().queues(), shutdown));
+        context.resources().awaitOnClose("client calls", shutdown -> drain(replication.host, layer.api(), shutdown));
     }
 
     Endpoint clientEndpoint() {
@@ -134,12 +131,12 @@ final class Listeners {
         return GrpcServers.bind(context.faults().clients(builder), "listener", endpoint);
     }
 
-    private CompletableFuture<?> drain(MultiRaftHost host, QueueApi queues, ShutdownWaits shutdown)
+    private CompletableFuture<?> drain(MultiRaftHost host, BrokerApi api, ShutdownWaits shutdown)
             throws InterruptedException {
         readiness.shutdown();
         local.shutDown();
         clientServer.shutdown();
-        queues.stop();
+        api.stopWaiting();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
         return shutdown.await(clientServer, settings.shutdownTimeout());

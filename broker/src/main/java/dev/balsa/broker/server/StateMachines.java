@@ -2,8 +2,6 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
-import dev.balsa.broker.backup.partition.RestoreProgress;
-import dev.balsa.broker.backup.partition.RestoreQueue;
 import dev.balsa.broker.cluster.health.CompactionHealth;
 import dev.balsa.broker.cluster.health.HaltHealth;
 import dev.balsa.broker.cluster.health.RetentionHealth;
@@ -11,7 +9,6 @@ import dev.balsa.broker.cluster.replica.HaltRecovery;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -35,8 +32,6 @@ import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.HaltMetrics;
 import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
-import dev.balsa.broker.limit.Limit;
-import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
@@ -48,14 +43,6 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.state.ProducerExpiry;
 import dev.balsa.broker.partition.state.StoredPartitionStates;
-import dev.balsa.broker.queue.QueueHealth;
-import dev.balsa.broker.queue.QueueMetrics;
-import dev.balsa.broker.queue.QueueSampler;
-import dev.balsa.broker.queue.leader.DeadLetterSink;
-import dev.balsa.broker.queue.leader.MetadataQueuePolicies;
-import dev.balsa.broker.queue.leader.QueueFeature;
-import dev.balsa.broker.queue.leader.QueueMemory;
-import dev.balsa.broker.queue.leader.QueueNotifier;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
@@ -63,12 +50,6 @@ import dev.balsa.broker.replication.reassignment.ControllerVoters;
 import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
-import dev.balsa.broker.tiering.RemoteCache;
-import dev.balsa.broker.tiering.TieringFeature;
-import dev.balsa.broker.tiering.TieringHealth;
-import dev.balsa.broker.tiering.TieringMetrics;
-import dev.balsa.broker.tiering.UploadHealth;
-import dev.balsa.broker.tiering.UploadQueue;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SpacePriority;
@@ -88,7 +69,7 @@ final class StateMachines {
     final MetadataBarrier metadataBarrier;
     final TopicDefaultsCache topicDefaults;
 
-    final StoredPartitionStates producers;
+    final StoredPartitionStates partitionStates;
     final Replicas replicas;
     final ProducerExpiry producerExpiry;
     final LogCleaner cleaner;
@@ -106,24 +87,18 @@ final class StateMachines {
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
-    private final RestoreQueue restores;
     private final PartitionBudgets budgets;
-    private final UploadQueue uploads;
-    private final QueueMemory queueMemory;
     private final HeapMeter meter;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
     private volatile MarkerSender markers = deliveries -> Collections.nCopies(
             deliveries.size(), Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting")));
 
-    /** Likewise. */
-    private volatile DeadLetterSink deadLetters =
-            _ -> Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting"));
-
     private volatile boolean caughtUp;
     private volatile List<ReplicaId> controllerVoters = List.of();
 
-    StateMachines(BrokerContext context, MetadataPublisher metadata, Replication replication) throws IOException {
+    StateMachines(BrokerContext context, MetadataPublisher metadata, Replication replication, Features features)
+            throws IOException {
         this.context = context;
         this.metadata = metadata;
         settings = context.settings();
@@ -138,7 +113,7 @@ final class StateMachines {
 
         retention = settings.retention(
                 context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
-        producers = new StoredPartitionStates(
+        partitionStates = new StoredPartitionStates(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         cleaner = startCleaner();
@@ -148,9 +123,7 @@ final class StateMachines {
                 .files()
                 .totalBytes(storage.logs().directories().getFirst().directory());
         budgets = settings.partitionBudgets(heap, diskBytes);
-        uploads = new UploadQueue(context.objects(), heap.account(HeapUse.REMOTE_SEGMENTS));
-        queueMemory = new QueueMemory(context.heap());
-        replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
+        replicas = new Replicas(replication.host, partitionDependencies(replication, features), budgets);
         producerExpiry = new ProducerExpiry(
                 replicas::producerStates,
                 budgets.producers(),
@@ -164,21 +137,18 @@ final class StateMachines {
                 replication.host, transactionDependencies(settings.transactions(heap, diskBytes)));
         liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), this::capacity);
         LifecycleDependencies ofLifecycle = lifecycleDependencies();
-        restores = new RestoreQueue(ofLifecycle, metadata::image, context.objects());
-        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(ofLifecycle, restores));
+        lifecycle = context.resources()
+                .add("replica lifecycle", new ReplicaLifecycle(ofLifecycle, features.attach(ofLifecycle)));
         halts = lifecycle.halts();
         replication.host.addHaltListener(halts::onHalted);
 
         // The controller starts last, so that no listener misses a metadata change.
         metadata.listen(topics);
         metadata.listen(lifecycle);
-        metadata.listen(new QueueNotifier(replicas, storage.loaded()));
         metadata.listen(replication::onMetadataChange);
         lifecycle.startExisting(storage.loaded());
         controller = startController(replication.host, controllerSettings);
         registerMonitors(context.monitors());
-        monitorQueues(context.monitors());
-        monitorTiering(context.monitors());
     }
 
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
@@ -224,10 +194,6 @@ final class StateMachines {
         return coordinator != null && !coordinator.isServing();
     }
 
-    List<RestoreProgress> restores() {
-        return restores.progress();
-    }
-
     private void registerMonitors(Monitors monitors) {
         HeapBudget heap = context.heap();
         monitors.limits.addAll(List.of(
@@ -244,28 +210,6 @@ final class StateMachines {
                 List.of(new ExpiryMetrics(expiry), new CleanerMetrics(cleaner), new HaltMetrics(halts)));
     }
 
-    private void monitorQueues(Monitors monitors) {
-        var sampler = new QueueSampler(metadata, replicas);
-        monitors.healthChecks.add(new QueueHealth(sampler));
-        monitors.limits.add(() -> List.of(new LimitUsage(
-                Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0)));
-        monitors.metrics.add(
-                new QueueMetrics(metadata, sampler::sample, settings.config().get(BrokerKeys.METRICS_MAX_GROUPS)));
-    }
-
-    private void monitorTiering(Monitors monitors) {
-        var health = new TieringHealth(metadata, replicas);
-        monitors.healthChecks.add(health);
-        monitors.healthChecks.add(new UploadHealth());
-        monitors.storeUsers.add(health);
-        monitors.limits.add(() -> List.of(uploads.limit()));
-        monitors.metrics.add(new TieringMetrics(metadata, replicas));
-    }
-
-    void writeDeadLettersWith(DeadLetterSink sink) {
-        deadLetters = sink;
-    }
-
     void sendMarkersWith(MarkerSender sender) {
         markers = sender;
     }
@@ -275,27 +219,18 @@ final class StateMachines {
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
     }
 
-    private PartitionDependencies partitionDependencies(Replication replication) {
+    private PartitionDependencies partitionDependencies(Replication replication, Features features) {
 
         return new PartitionDependencies(
                 context.clock(),
-                producers,
+                partitionStates,
                 leaderships::observe,
                 new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,
                 cleaner,
-                List.of(
-                        new QueueFeature(
-                                new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory),
-                        new TieringFeature(
-                                uploads,
-                                new RemoteCache(
-                                        context.objects(),
-                                        context.heap().account(HeapUse.REMOTE_CACHE),
-                                        context.clock(),
-                                        context.threads()::scheduleUnlessStopped))),
+                features.ofPartitions(),
                 context.branches());
     }
 
@@ -354,7 +289,7 @@ final class StateMachines {
                 replicas,
                 Map.of(GroupTopic.NAME, coordinators, TransactionCoordinators.TOPIC, transactions),
                 storage.images(),
-                producers,
+                partitionStates,
                 settings.partition(),
                 settings.raft(),
                 context.clock(),

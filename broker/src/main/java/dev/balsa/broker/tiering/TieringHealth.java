@@ -5,7 +5,6 @@ import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import java.util.List;
@@ -16,11 +15,6 @@ public record TieringHealth(MetadataSource metadata, Replicas replicas) implemen
     /** The kind of problem for tiered records that cannot be read. */
     public static final String OBJECT_CORRUPT = "OBJECT_CORRUPT";
 
-    /** Thread-safe. */
-    public static TieringStatus status(PartitionReplica replica) {
-        return replica.tiering();
-    }
-
     @Override
     public boolean needsStore() {
         return metadata.image().hasTieredTopics();
@@ -29,7 +23,7 @@ public record TieringHealth(MetadataSource metadata, Replicas replicas) implemen
     @Override
     public boolean servesRemoteRecords() {
         return replicas.all().stream().anyMatch(replica -> {
-            TieringStatus status = status(replica);
+            TieringStatus status = replica.tiering();
             return status.remoteSegments() > 0
                     && status.localStartOffset() > replica.view().logStartOffset();
         });

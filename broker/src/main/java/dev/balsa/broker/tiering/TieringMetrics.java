@@ -4,6 +4,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metric.Metric;
 import dev.balsa.broker.metric.MetricSource;
 import dev.balsa.broker.metric.Samples;
+import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.TieringStatus;
 import java.util.List;
@@ -16,7 +17,7 @@ public record TieringMetrics(MetadataSource metadata, Replicas replicas) impleme
                 ? List.of()
                 : replicas.all().stream()
                         .filter(replica -> replica.view().leads())
-                        .map(TieringHealth::status)
+                        .map(PartitionReplica::tiering)
                         .toList();
         samples.add(
                 Metric.TIERED_REMOTE_BYTES,

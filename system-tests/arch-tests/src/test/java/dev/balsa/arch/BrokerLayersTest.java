@@ -18,7 +18,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Layering within the broker: state machines are independent of each other, and gRPC stays at the edge. */
 class BrokerLayersTest {
     private static final String COMPOSITION_ROOT = "dev.balsa.broker.server";
-    private static final String API = "dev.balsa.broker.api..";
+    /** The application layer, with the APIs of the features. */
+    private static final DescribedPredicate<JavaClass> API = JavaClass.Predicates.resideInAnyPackage(
+                    "dev.balsa.broker.api..", "dev.balsa.broker.frontend", "dev.balsa.broker.queue.api")
+            .or(JavaClass.Predicates.simpleName("BackupApi"));
+
     private static final String MESSAGES = "dev.balsa.proto.v1";
     private static final String GRPC = "dev.balsa.broker.grpc..";
     private static final String PEER = "dev.balsa.broker.peer";
@@ -30,7 +34,7 @@ class BrokerLayersTest {
 
     /** The packages that may make and serve calls between brokers. */
     private static final String[] PEER_CALLERS = packagesOf(
-                    List.of(List.of("api", "cluster", "queue", "tiering", "backup")))
+                    List.of(List.of("frontend", "api", "cluster", "queue", "tiering", "backup")))
             .toArray(String[]::new);
 
     /** The top-level packages, from the highest layer to the lowest. */
@@ -39,7 +43,9 @@ class BrokerLayersTest {
             List.of("http"),
             List.of("grpc"),
             List.of("bootstrap"),
+            List.of("frontend"),
             List.of("backup"),
+            List.of("queue", "tiering"),
             List.of("api"),
             List.of("cluster"),
             List.of("peer"),
@@ -162,8 +168,7 @@ class BrokerLayersTest {
     @Test
     void applicationLayerIsIndependentOfTransports() {
         noClasses()
-                .that()
-                .resideInAPackage(API)
+                .that(API)
                 .should()
                 .dependOnClassesThat(
                         JavaClass.Predicates.resideInAnyPackage("io.netty..", "com.google..", "dev.balsa.proto..")
@@ -177,8 +182,7 @@ class BrokerLayersTest {
     void apiMethodsThatReturnFuturesDoNotThrow() {
         noMethods()
                 .that()
-                .areDeclaredInClassesThat()
-                .resideInAPackage(API)
+                .areDeclaredInClassesThat(API)
                 .and()
                 .haveRawReturnType(CompletableFuture.class)
                 .and()
@@ -198,8 +202,9 @@ class BrokerLayersTest {
     void frontEndUsesOnlyValuesFromLowerLayers() {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAnyPackage(
                         Product.BROKER, "dev.balsa.raft..", "dev.balsa.log..")
+                .and(DescribedPredicate.not(API))
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        API, GRPC, PEER, SECURITY, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
+                        GRPC, PEER, SECURITY, "dev.balsa.broker.error..", "dev.balsa.broker.fault.."))
                 .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
         noClasses()
                 .that()
@@ -224,8 +229,9 @@ class BrokerLayersTest {
     @Test
     void kafkaListenerUsesOnlyTheApplicationLayerAndValues() {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
+                .and(DescribedPredicate.not(API))
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        Product.KAFKA, Product.COMMON, MESSAGES, API, LISTENER, "dev.balsa.broker.error", SECURITY))
+                        Product.KAFKA, Product.COMMON, MESSAGES, LISTENER, "dev.balsa.broker.error", SECURITY))
                 .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()

@@ -1,7 +1,5 @@
 package dev.balsa.arch;
 
-import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import org.junit.jupiter.api.Test;
@@ -19,13 +17,8 @@ class PackageCycleTest {
                 .check(Product.CLASSES);
     }
 
-    /** {@code BrokerApi} gathers the subpackages of {@code api}, which use the other types of its package. */
     @Test
     void brokerSubpackagesHaveNoCycle() {
-        slices().matching("dev.balsa.broker.(**)")
-                .should()
-                .beFreeOfCycles()
-                .ignoreDependency(simpleName("BrokerApi"), alwaysTrue())
-                .check(Product.CLASSES);
+        slices().matching("dev.balsa.broker.(**)").should().beFreeOfCycles().check(Product.CLASSES);
     }
 }

@@ -31,7 +31,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -50,7 +49,6 @@ public final class BrokerInspector {
      *
      * @param inactiveCoordinator whether a group is a coordinator that executes no requests; called on its event loop
      * @param ready supplies {@link BrokerReport#ready}
-     * @param tiering supplies {@link BrokerReport.Replica#tiering}; called on the replica's event loop
      * @param tickMs the length of a Raft tick in milliseconds
      */
     public record Sources(
@@ -65,7 +63,7 @@ public final class BrokerInspector {
             Supplier<MajorityClock.Status> clock,
             LimitSource limits,
             BrokerConfig config,
-            Function<PartitionReplica, TieringStatus> tiering,
+
             List<HealthCheck> checks,
             long tickMs) {}
 
@@ -239,7 +237,7 @@ public final class BrokerInspector {
                 group.haltReason(),
                 progress,
                 group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN,
-                partition == null ? TieringStatus.NONE : sources.tiering().apply(partition),
+                partition == null ? TieringStatus.NONE : partition.tiering(),
                 partition != null && partition.view().startsLate());
     }
 }
