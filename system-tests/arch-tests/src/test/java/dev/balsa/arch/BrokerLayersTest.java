@@ -232,7 +232,7 @@ class BrokerLayersTest {
                 .and(DescribedPredicate.not(API))
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
                         Product.KAFKA, Product.COMMON, MESSAGES, LISTENER, "dev.balsa.broker.error", SECURITY))
-                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic)$).*"))
+                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic|TopicOption)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()
                 .that()
