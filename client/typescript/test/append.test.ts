@@ -96,4 +96,3 @@ test('the write after a cancelled append is not taken for its retry', async (t) 
   await producer.send({ ...fixture.first, value: 'c' });
   assert.equal((await fixture.log()).at(-1), 'c');
 });
-
