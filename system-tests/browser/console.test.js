@@ -375,11 +375,11 @@ test('a backup is taken and listed, and jobs show their progress and losses', as
   const lost = [{ topic: 'events', partition: 2, startOffset: '100', endOffset: '200', cause: 'a.log is missing' }];
   const partial = { state: 'BACKUP_JOB_STATE_PARTIAL', lost, totalLost: 3 };
   status.jobs = [status.jobs[0], { ...status.jobs[1], ...partial, kind: 'BACKUP_JOB_KIND_DRY_RUN' }];
-  status.latest.condition = 'BACKUP_CONDITION_DAMAGED';
+  status.latest.condition = 'BACKUP_CONDITION_CORRUPT';
   await see('Lost: events-2, offsets 100 to 199: a.log is missing');
   for (const text of ['Dry run', 'Partial', '2 more lost ranges']) await see(text, region('Recent jobs'));
   assert.doesNotMatch(await region('Recent jobs').textContent(), /complete/i);
-  await see(/, damaged$/, region('Summary'));
+  await see(/, corrupt$/, region('Summary'));
   await screenshot('backups');
   await page.unrouteAll();
 });

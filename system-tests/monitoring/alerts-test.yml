@@ -75,18 +75,18 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="BalsaBackupUnprotected",job="short"}', value: 1}]
 
-  - name: a damaged backup fires once per cluster, but not by the view of a node that is cut off
+  - name: a corrupt backup fires once per cluster, but not by the view of a node that is cut off
     interval: 1m
     input_series:
-      - {series: 'balsa_backups_damaged{job="damaged",instance="a"}', values: 2x10}
-      - {series: 'balsa_backups_damaged{job="damaged",instance="b"}', values: 2x10}
-      - {series: 'balsa_controller_active{job="damaged",instance="a"}', values: 1x7 0x2}
-      - {series: 'balsa_controller_active{job="damaged",instance="b"}', values: 0x7 1x2}
-      - {series: 'balsa_backups_damaged{job="repaired",instance="a"}', values: 1x10}
-      - {series: 'balsa_backups_damaged{job="repaired",instance="b"}', values: 1x2 0x7}
+      - {series: 'balsa_backups_corrupt{job="corrupt",instance="a"}', values: 2x10}
+      - {series: 'balsa_backups_corrupt{job="corrupt",instance="b"}', values: 2x10}
+      - {series: 'balsa_controller_active{job="corrupt",instance="a"}', values: 1x7 0x2}
+      - {series: 'balsa_controller_active{job="corrupt",instance="b"}', values: 0x7 1x2}
+      - {series: 'balsa_backups_corrupt{job="repaired",instance="a"}', values: 1x10}
+      - {series: 'balsa_backups_corrupt{job="repaired",instance="b"}', values: 1x2 0x7}
       - {series: 'balsa_controller_active{job="repaired",instance="a"}', values: 0x10}
       - {series: 'balsa_controller_active{job="repaired",instance="b"}', values: 1x10}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 10m
-        exp_samples: [{labels: '{alertname="BalsaBackupDamaged",job="damaged"}', value: 1}]
+        exp_samples: [{labels: '{alertname="BalsaBackupCorrupt",job="corrupt"}', value: 1}]

@@ -9,7 +9,7 @@ DESCRIPTOR: _descriptor.FileDescriptor
 class BackupCondition(int, metaclass=_enum.EnumTypeWrapper): ...
 BACKUP_CONDITION_UNSPECIFIED: BackupCondition
 BACKUP_CONDITION_INTACT: BackupCondition
-BACKUP_CONDITION_DAMAGED: BackupCondition
+BACKUP_CONDITION_CORRUPT: BackupCondition
 
 class BackupJobKind(int, metaclass=_enum.EnumTypeWrapper): ...
 BACKUP_JOB_KIND_UNSPECIFIED: BackupJobKind
@@ -184,9 +184,9 @@ class ScrubStatus(_message.Message):
     checked_objects: int
     checked_bytes: int
     error: str
-    damage: _containers.RepeatedScalarFieldContainer[str]
+    corruption: _containers.RepeatedScalarFieldContainer[str]
     repaired_objects: int
-    def __init__(self, *, completed: int | None = ..., read_time_ms: int | None = ..., checked_objects: int | None = ..., checked_bytes: int | None = ..., error: str | None = ..., damage: _t.Iterable[str] | None = ..., repaired_objects: int | None = ...) -> None: ...
+    def __init__(self, *, completed: int | None = ..., read_time_ms: int | None = ..., checked_objects: int | None = ..., checked_bytes: int | None = ..., error: str | None = ..., corruption: _t.Iterable[str] | None = ..., repaired_objects: int | None = ...) -> None: ...
 
 class GetBackupStatusRequest(_message.Message):
     no_forward: bool

@@ -193,13 +193,13 @@ groups:
           summary: 'A backup or restore of {{ $labels.job }} has failed.'
           description: 'Run `balsa cluster health` for the cause. See docs/guides/backup.md#monitor-backups.'
 
-      - alert: BalsaBackupDamaged
-        expr: max by (job) (balsa_backups_damaged and on (job, instance) balsa_controller_active == 1) > 0
+      - alert: BalsaBackupCorrupt
+        expr: max by (job) (balsa_backups_corrupt and on (job, instance) balsa_controller_active == 1) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} backups of {{ $labels.job }} have lost objects and cannot be restored in full.'
-          description: 'Run `balsa cluster health`, which names them. See docs/guides/backup.md#restore-a-damaged-backup.'
+          description: 'Run `balsa cluster health`, which names them. See docs/guides/backup.md#restore-a-corrupt-backup.'
 
       - alert: BalsaBackupUnprotected
         expr: max by (job) (balsa_backup_unprotected and on (job, instance) balsa_controller_active == 1) > 0

@@ -50,7 +50,7 @@ final class BootstrapProbe {
 
     BootstrapProbe(List<Endpoint> endpoints, ChannelSecurity security) {
         this(endpoints, security, BootstrapProbe::resolves);
-        // By default the JVM would answer every retry of the next 10 s with the first failure.
+        // By default the JVM would fail every retry of the next 10 s with the first failure.
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
     }
 

@@ -74,7 +74,7 @@ class JsonTest {
         "PartitionDescription, partition leader leaderEpoch replicas targetReplicas",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
-        "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error damage repairedObjects",
+        "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error corruption repairedObjects",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",
         "TopicListing, name topicId partitions replicationFactor",
         "TransactionDescription, transactionalId state producerId producerEpoch timeoutMs startedAtMs updatedAtMs"

@@ -65,7 +65,7 @@ class RottenObjectTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void objectThatCannotBeReadIsDamaged(boolean endsEarly) throws IOException {
+    void objectThatCannotBeReadIsCorrupt(boolean endsEarly) throws IOException {
         server.createContext("/", exchange -> {
             String path = exchange.getRequestURI().getPath();
             if (!path.contains(OBJECT.getKey())) {
@@ -79,13 +79,13 @@ class RottenObjectTest {
                 fail(exchange, 503, "SlowDownRead");
             }
         });
-        assertEquals(Optional.empty(), StoredObjects.damage(store, OBJECT, /* reads= */ false));
+        assertEquals(Optional.empty(), StoredObjects.findCorruption(store, OBJECT, /* reads= */ false));
         assertFalse(StoredObjects.isIntact(store, OBJECT));
         assertEquals(CONTENT.length, StoredObjects.read(store, OBJECT).length, "the second copy");
     }
 
     @Test
-    void overloadedServerDamagesNoObject() {
+    void overloadedServerCorruptsNoObject() {
         server.createContext("/", exchange -> fail(exchange, 503, "SlowDownRead"));
         var error = assertThrows(ObjectStoreException.class, () -> StoredObjects.verify(store, OBJECT));
         assertEquals(Kind.UNAVAILABLE, error.kind());

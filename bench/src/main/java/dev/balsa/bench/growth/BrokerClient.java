@@ -62,7 +62,7 @@ final class BrokerClient implements AutoCloseable {
 
     private final String endpoint;
     private final List<ManagedChannel> channels;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger rotation = new AtomicInteger();
 
     BrokerClient(String endpoint) {
         this.endpoint = endpoint;
@@ -189,7 +189,7 @@ final class BrokerClient implements AutoCloseable {
         while (true) {
             Failure failure;
             try {
-                ManagedChannel channel = channels.get(Math.floorMod(turn.getAndIncrement(), CONNECTIONS));
+                ManagedChannel channel = channels.get(Math.floorMod(rotation.getAndIncrement(), CONNECTIONS));
                 R response = ClientCalls.blockingUnaryCall(channel, method, options, request);
                 PartitionError error = partitionError.apply(response);
                 if (error.getReason().isEmpty()) {

@@ -99,7 +99,7 @@ class CompactedTopicTest {
 
             producer.beginTransaction();
             send(producer, partition, "a=3", "a=4");
-            // Another partition shows that the cleaner has had its turn.
+            // Another partition shows that the cleaner has run.
             TopicPartition witness = create("witness", "compact", 0);
             write(witness, "a=1", "a=2");
             awaitContent(witness, 2, "1:a=2");

@@ -144,10 +144,10 @@ class JavaClientTest {
                             .getFirst()
                             .errorCode());
                     client.send(RawClient.frame(ofConsumer, version));
-                    boolean isAnswered = client.receiveOrClosed() != null;
-                    assertEquals(isAnswered ? Errors.NONE : Errors.NOT_COORDINATOR, error);
+                    boolean hasResponse = client.receiveOrClosed() != null;
+                    assertEquals(hasResponse ? Errors.NONE : Errors.NOT_COORDINATOR, error);
                     assertEquals(error.code(), ofOther.group(group).errorCode());
-                    served += isAnswered ? 1 : 0;
+                    served += hasResponse ? 1 : 0;
                 }
             }
             assertEquals(1, served);

@@ -127,10 +127,10 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                             .setProtection(BackupLocks.describe(store, manifest))
                             .addAllTopics(topics(contents, metadata))
                             .addAllLost(Stream.concat(
-                                            state.scrub().getDamageList().stream(),
+                                            state.scrub().getFindingsList().stream(),
                                             Stream.of(state.scrub().getOverflow()))
-                                    .filter(damage ->
-                                            state.backups().contains(manifest) && BackupState.affects(damage, manifest))
+                                    .filter(finding -> state.backups().contains(manifest)
+                                            && BackupState.affects(finding, manifest))
                                     .map(LostRanges::of)
                                     .toList())
                             .build();
@@ -189,7 +189,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
 
     /** @throws ObjectStoreException the given one, if it says nothing about the object */
     static ObjectProblem.Builder problem(String key, ObjectStoreException e) throws ObjectStoreException {
-        if (!e.isDamage()) {
+        if (!e.isMissingOrCorrupt()) {
             throw e;
         }
         return ObjectProblem.newBuilder().setKey(key).setProblem(String.valueOf(e.getMessage()));

@@ -105,13 +105,13 @@ final class BackupChanges {
         return state.withDeleted(backupId);
     }
 
-    /** Adds backups that were found in the store. They count as damaged until the scrub has seen their objects. */
+    /** Adds backups that were found in the store. They count as corrupt until the scrub has seen their objects. */
     static BackupState adopt(BackupState state, List<BackupManifest> found) {
         BackupState after = state;
         for (BackupManifest manifest : found) {
             BackupState added = after.backups().size() < BackupState.MAX_BACKUPS ? after.withFound(manifest) : after;
             if (added.revision() != after.revision()) {
-                after = added.withScrub(scrub -> ScrubChanges.addDamagedBackup(scrub, manifest));
+                after = added.withScrub(scrub -> ScrubChanges.addCorruptBackup(scrub, manifest));
             }
         }
         return after;

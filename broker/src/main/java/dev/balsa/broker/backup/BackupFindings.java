@@ -38,8 +38,9 @@ record BackupFindings(BackupState state) {
                 return Optional.of("the bucket is versioned, but the brokers may not read the locks of " + backup
                         + "; allow s3:GetObjectRetention, and run `balsa backup create`");
             } else if (protection.getIncomplete()) {
-                return Optional.of(backup + locked + ", because the store has refused to extend the locks of older"
-                        + " objects; allow s3:PutObjectRetention, and run `balsa backup create`");
+                return Optional.of(
+                        backup + locked + ", because the store has rejected an extension of the locks of older"
+                                + " objects; allow s3:PutObjectRetention, and run `balsa backup create`");
             }
             return retentionMs > 0
                             && protection.getUntilMs()
@@ -62,8 +63,8 @@ record BackupFindings(BackupState state) {
     }
 
     /** Returns the number of backups that cannot be restored in full. */
-    long damagedBackups() {
-        return state.backups().stream().filter(state::isDamaged).count();
+    long corruptBackups() {
+        return state.backups().stream().filter(state::isCorrupt).count();
     }
 
     /** The cluster serves clients again, but without the data that they expect. */

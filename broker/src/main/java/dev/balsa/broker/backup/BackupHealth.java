@@ -26,7 +26,7 @@ public record BackupHealth(ClusterClock clock) implements HealthCheck {
         List<Problem> problems = new ArrayList<>();
         scrub.lostRecords()
                 .forEach(lost -> problems.add(Problem.error(TieringHealth.OBJECT_CORRUPT, Problem.CLUSTER, lost)));
-        scrub.damagedBackups().ifPresent(message -> problems.add(warning("BACKUP_DAMAGED", message)));
+        scrub.corruptBackups().ifPresent(message -> problems.add(warning("BACKUP_CORRUPT", message)));
         scrub.unrepaired().ifPresent(message -> problems.add(warning(SCRUB_FAILED, message)));
         scrub.repaired().ifPresent(message -> problems.add(warning("OBJECTS_REPAIRED", message)));
         backups.failure().ifPresent(message -> problems.add(warning("BACKUP_FAILED", message)));

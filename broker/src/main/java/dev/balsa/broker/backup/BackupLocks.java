@@ -48,8 +48,8 @@ final class BackupLocks implements StoreWalk.Visitor {
     private Lock wanted = new Lock(Instant.EPOCH, false);
     private Instant earliest = Instant.MAX;
 
-    /** Why the store has refused to read or to extend a lock. */
-    private final AtomicReference<Optional<String>> refusal = new AtomicReference<>(Optional.empty());
+    /** Why the store has rejected a request to read or extend a lock. */
+    private final AtomicReference<Optional<String>> rejection = new AtomicReference<>(Optional.empty());
 
     /**
      * @param isIntact false for the keys of missing or corrupt objects, which have nothing left to protect
@@ -103,13 +103,13 @@ final class BackupLocks implements StoreWalk.Visitor {
         }
     }
 
-    /** A refusal does not fail the backup, which is still better than none. */
+    /** A rejection does not fail the backup, which is still better than none. */
     CompletableFuture<BackupProtection> extend() {
         return broker.store(ObjectStorage.Pool.BACKUP, store -> readContents(store))
                 .thenCompose(lock -> {
                     if (lock.isEmpty()) {
                         return CompletableFuture.completedFuture(BackupProtection.newBuilder()
-                                .setUnknown(refusal().isPresent())
+                                .setUnknown(rejection().isPresent())
                                 .build());
                     }
                     wanted = lock.get();
@@ -118,7 +118,7 @@ final class BackupLocks implements StoreWalk.Visitor {
                             .thenApply(_ -> BackupProtection.newBuilder()
                                     .setUntilMs(Collections.min(List.of(earliest, wanted.until()))
                                             .toEpochMilli())
-                                    .setIncomplete(refusal().isPresent())
+                                    .setIncomplete(rejection().isPresent())
                                     .build());
                 });
     }
@@ -131,11 +131,11 @@ final class BackupLocks implements StoreWalk.Visitor {
 
     /** The warning for the job, once {@link #extend} has ended. */
     Optional<String> warning() {
-        return refusal().map(cause -> "Object Lock may not protect all objects of the backup: " + cause);
+        return rejection().map(cause -> "Object Lock may not protect all objects of the backup: " + cause);
     }
 
-    private Optional<String> refusal() {
-        return Objects.requireNonNull(refusal.get());
+    private Optional<String> rejection() {
+        return Objects.requireNonNull(rejection.get());
     }
 
     @Override
@@ -191,7 +191,7 @@ final class BackupLocks implements StoreWalk.Visitor {
             store.put(object.getKey(), object.getSizeBytes(), () -> StoredObjects.open(store, object));
             return read(store, object).map(Lock::until).orElse(Instant.EPOCH);
         }
-        return refusal().isPresent() ? until : extend(store, object, lock).orElse(until);
+        return rejection().isPresent() ? until : extend(store, object, lock).orElse(until);
     }
 
     private Optional<Instant> extend(ObjectStore store, StoredObject object, Lock lock) throws IOException {
@@ -200,7 +200,7 @@ final class BackupLocks implements StoreWalk.Visitor {
             store.setLock(object.getKey(), new Lock(until, lock.isCompliance()));
             return Optional.of(until);
         } catch (ObjectStoreException e) {
-            return refuse(e);
+            return reject(e);
         }
     }
 
@@ -208,15 +208,15 @@ final class BackupLocks implements StoreWalk.Visitor {
         try {
             return store.lock(object.getKey());
         } catch (ObjectStoreException e) {
-            return refuse(e);
+            return reject(e);
         }
     }
 
-    private <T> Optional<T> refuse(ObjectStoreException e) throws ObjectStoreException {
+    private <T> Optional<T> reject(ObjectStoreException e) throws ObjectStoreException {
         if (e.kind() != Kind.MISCONFIGURED) {
             throw e;
         }
-        refusal.set(Optional.of(String.valueOf(e.getMessage())));
+        rejection.set(Optional.of(String.valueOf(e.getMessage())));
         return Optional.empty();
     }
 }

@@ -25,7 +25,7 @@ public record BackupMetrics(BackupDependencies broker, TieringHealth tiering) im
                         .map(backup -> Math.max(0, nowMs - backup.getCutTimeMs()) / 1e3)
                         .orElse(Double.POSITIVE_INFINITY));
         samples.add(Metric.BACKUP_FAILED, backups.failure().isPresent() ? 1 : 0);
-        samples.add(Metric.BACKUPS_DAMAGED, (double) backups.damagedBackups());
+        samples.add(Metric.BACKUPS_CORRUPT, (double) backups.corruptBackups());
         samples.add(Metric.BACKUP_UNPROTECTED, backups.unprotected().isPresent() ? 1 : 0);
         samples.add(Metric.BACKUP_OVERDUE, backups.isOverdue(intervalMs, nowMs) ? 1 : 0);
     }

@@ -7,7 +7,7 @@ import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 final class BackupPruner {
     private static final Logger LOG = LoggerFactory.getLogger(BackupPruner.class);
     private static final long RETRY_MS = 2_000;
-    private static final long REFUSED_RETRY_MS = 30_000;
+    private static final long REJECTED_RETRY_MS = 30_000;
 
     /** Few enough for the metadata to remember them all. */
     private static final int MAX_DELETIONS = 32;
@@ -54,16 +54,16 @@ final class BackupPruner {
                                     "Cannot delete expired backups yet: {}",
                                     Futures.failure(thrown).message());
                             plannedVersion = -1;
-                            boolean isRefused =
-                                    broker.objects().stats().refusedDeletion().isPresent();
-                            return broker.thread().delay(isRefused ? REFUSED_RETRY_MS : RETRY_MS);
+                            boolean isRejected =
+                                    broker.objects().stats().rejectedDeletion().isPresent();
+                            return broker.thread().delay(isRejected ? REJECTED_RETRY_MS : RETRY_MS);
                         }));
     }
 
     /** Tests the right once for a plan, since each test can add a delete marker to a versioned bucket. */
     private CompletableFuture<Void> requirePermitted(Plan plan) {
         return plan.expired.equals(permitted)
-                        && broker.objects().stats().refusedDeletion().isEmpty()
+                        && broker.objects().stats().rejectedDeletion().isEmpty()
                 ? CompletableFuture.completedFuture(null)
                 : new BackupRemoval(broker)
                         .requirePermitted(plan.expired.getFirst().getBackup().getBackupId())
@@ -77,7 +77,7 @@ final class BackupPruner {
                 new ArrayList<>(BackupSchedule.of(image, broker.config()).expired(state.prunable()));
         List<BackupManifest> intact = expired.isEmpty()
                 ? List.of()
-                : state.backups().stream().filter(one -> !state.isDamaged(one)).toList();
+                : state.backups().stream().filter(one -> !state.isCorrupt(one)).toList();
         if (intact.isEmpty()) {
             return Optional.empty();
         }
@@ -94,7 +94,7 @@ final class BackupPruner {
                         survivor, expired.subList(Math.max(0, expired.size() - MAX_DELETIONS), expired.size())));
     }
 
-    /** If an object that they share is damaged, no expired backup can be restored either. */
+    /** If an object that they share is corrupt, no expired backup can be restored either. */
     private CompletableFuture<Void> prune(Plan plan, BackupState state) {
         int term = broker.controller().leadingTerm();
         var check = new StoreCheck(
@@ -102,15 +102,15 @@ final class BackupPruner {
                 new StoreCheck.Scope(
                         _ -> true, _ -> true, () -> broker.controller().leadingTerm() == term, _ -> {}));
         CompletableFuture<?> checked = plan.expired.reversed().stream()
-                .filter(one -> !state.isDamaged(one))
+                .filter(one -> !state.isCorrupt(one))
                 .findFirst()
                 .<CompletableFuture<?>>map(oldest -> check.difference(plan.survivor, oldest))
                 .orElse(CompletableFuture.completedFuture(null));
         return checked.thenCompose(_ -> {
-            List<ObjectDamage> lost = check.findings().stream()
-                    .filter(damage -> damage.getLastSequence() > 0)
+            List<ObjectCorruption> lost = check.findings().stream()
+                    .filter(finding -> finding.getLastSequence() > 0)
                     .toList();
-            lost.forEach(damage -> broker.objects().suspect(damage.getKey()));
+            lost.forEach(finding -> broker.objects().suspect(finding.getKey()));
             return lost.isEmpty()
                     ? broker.submit(new ControllerCommand.ChangeBackups(
                                     image -> delete(plan, image).withScrub(check::addRepairs)))
@@ -132,7 +132,7 @@ final class BackupPruner {
 
     private BackupState delete(Plan plan, MetadataImage image) {
         BackupState state = image.backups();
-        if (state.backups().contains(plan.survivor) && !state.isDamaged(plan.survivor) && !image.isStoreFrozen()) {
+        if (state.backups().contains(plan.survivor) && !state.isCorrupt(plan.survivor) && !image.isStoreFrozen()) {
             for (BackupManifest manifest :
                     BackupSchedule.of(image, broker.config()).expired(state.prunable())) {
                 String backupId = manifest.getBackup().getBackupId();

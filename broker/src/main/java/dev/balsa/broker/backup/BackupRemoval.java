@@ -18,10 +18,10 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Removes the manifests of deleted backups, on the active controller. A deletion is committed first, so that nothing
- * starts to use the backup, and is undone if the store refuses it. Futures complete on the control thread.
+ * starts to use the backup, and is undone if the store rejects it. Futures complete on the control thread.
  */
 record BackupRemoval(BackupDependencies broker) {
-    private record Refusal(BackupManifest manifest, ObjectStoreException cause) {}
+    private record Rejection(BackupManifest manifest, ObjectStoreException cause) {}
 
     /** Fails unless the cluster may delete and the store lets it. Call it before a deletion is committed. */
     CompletableFuture<Void> requirePermitted(String backupId) {
@@ -32,7 +32,7 @@ record BackupRemoval(BackupDependencies broker) {
                         store.delete(ObjectKeys.probeBeside(key(backupId)));
                         return true;
                     } catch (ObjectStoreException e) {
-                        throw e.kind() == Kind.MISCONFIGURED ? refused(backupId, e) : e;
+                        throw e.kind() == Kind.MISCONFIGURED ? rejected(backupId, e) : e;
                     }
                 }))
                 .thenAccept(_ -> {});
@@ -49,40 +49,41 @@ record BackupRemoval(BackupDependencies broker) {
                                 Failures.noLeader("the deletion of backup " + backupId + " was undone; retry"));
             }
             return broker.store(ObjectStorage.Pool.CONTROL, store -> deleteManifest(store, backupId))
-                    .thenCompose(refusal -> refusal.map(this::undo)
+                    .thenCompose(rejection -> rejection
+                            .map(this::undo)
                             .orElseGet(() -> commit(now -> now.backups().withRemoved(backupId))));
         });
     }
 
-    private Optional<Refusal> deleteManifest(ObjectStore store, String backupId) throws IOException {
+    private Optional<Rejection> deleteManifest(ObjectStore store, String backupId) throws IOException {
         try {
             StoredObjects.deleteManifest(store, key(backupId));
             return Optional.empty();
-        } catch (ObjectStoreException refusal) {
-            if (refusal.kind() != Kind.MISCONFIGURED) {
-                throw refusal;
+        } catch (ObjectStoreException rejection) {
+            if (rejection.kind() != Kind.MISCONFIGURED) {
+                throw rejection;
             }
             try {
-                return Optional.of(new Refusal(StoredObjects.readManifest(store, key(backupId)), refusal));
+                return Optional.of(new Rejection(StoredObjects.readManifest(store, key(backupId)), rejection));
             } catch (ObjectStoreException e) {
                 if (e.kind() == Kind.NOT_FOUND) {
                     return Optional.empty();
                 }
-                throw refusal;
+                throw rejection;
             }
         }
     }
 
-    private CompletableFuture<Void> undo(Refusal refusal) {
-        String backupId = refusal.manifest.getBackup().getBackupId();
-        return commit(image -> image.backups().withRefused(refusal.manifest)).thenCompose(_ -> {
+    private CompletableFuture<Void> undo(Rejection rejection) {
+        String backupId = rejection.manifest.getBackup().getBackupId();
+        return commit(image -> image.backups().withRejected(rejection.manifest)).thenCompose(_ -> {
             // The store may have accepted the deletion of the second copy.
             broker.objects().suspect(ObjectKeys.otherCopy(key(backupId)).orElseThrow());
-            return Futures.failed(ObjectStoreFailures.of(refused(backupId, refusal.cause)));
+            return Futures.failed(ObjectStoreFailures.of(rejected(backupId, rejection.cause)));
         });
     }
 
-    private static ObjectStoreException refused(String backupId, ObjectStoreException cause) {
+    private static ObjectStoreException rejected(String backupId, ObjectStoreException cause) {
         return new ObjectStoreException(
                 Kind.MISCONFIGURED, "backup " + backupId + " was not deleted: " + cause.getMessage(), cause);
     }

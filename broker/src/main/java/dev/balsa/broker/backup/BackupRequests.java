@@ -123,7 +123,7 @@ public final class BackupRequests implements BackupApi.Operations {
             var page = new VerificationPage(request.getPageToken(), broker.clock());
             return source.locate(request.getBackupId())
                     .thenCompose(key -> source.read(ObjectStorage.Pool.BACKUP, store -> page.verify(store, key)))
-                    // A backup that was deleted meanwhile is not a damaged one.
+                    // A backup that was deleted meanwhile is not a corrupt one.
                     .thenCompose(response -> response.getProblemsCount() == 0
                             ? CompletableFuture.completedFuture(response)
                             : source.locate(request.getBackupId())
@@ -132,7 +132,7 @@ public final class BackupRequests implements BackupApi.Operations {
         });
     }
 
-    /** Waits for the controller, so that a backup that follows the verification shares nothing damaged. */
+    /** Waits for the controller, so that a backup that follows the verification shares no corrupt object. */
     private CompletableFuture<Void> report(VerifyBackupRequest request, VerifyBackupResponse response) {
         if (request.getSourceUrl().isEmpty()) {
             response.getProblemsList().forEach(problem -> suspects.add(problem.getKey()));

@@ -14,7 +14,7 @@ import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupContents;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.internal.v1.UploadedCapture;
@@ -147,7 +147,7 @@ final class BackupRunner implements JobRunner {
                 .thenCompose(lost -> {
                     job.phase("checking locks");
                     var locks =
-                            new BackupLocks(broker, manifest, key -> !check.isDamaged(key), job::isActive, onChecked);
+                            new BackupLocks(broker, manifest, key -> !check.isCorrupt(key), job::isActive, onChecked);
                     return locks.extend()
                             .thenCompose(protection -> commit(
                                     manifest.toBuilder().setProtection(protection),
@@ -164,15 +164,15 @@ final class BackupRunner implements JobRunner {
      */
     private LostRanges lostRanges(StoreCheck check) throws FailureException {
         var lost = new LostRanges();
-        for (ObjectDamage damage : check.findings()) {
-            broker.objects().suspect(damage.getKey());
-            if (damage.getOnlyCopy()) {
-                lost.add(LostRanges.of(damage));
-            } else if (damage.getLastSequence() > 0) {
+        for (ObjectCorruption finding : check.findings()) {
+            broker.objects().suspect(finding.getKey());
+            if (finding.getOnlyCopy()) {
+                lost.add(LostRanges.of(finding));
+            } else if (finding.getLastSequence() > 0) {
                 uploaded = null;
                 captures.clear();
-                sharesObjects &= ObjectKeys.SegmentKey.parse(damage.getKey()).isPresent();
-                throw Failure.of(ErrorReason.OBJECT_CORRUPT, damage.getProblem() + "; see `balsa cluster health`")
+                sharesObjects &= ObjectKeys.SegmentKey.parse(finding.getKey()).isPresent();
+                throw Failure.of(ErrorReason.OBJECT_CORRUPT, finding.getProblem() + "; see `balsa cluster health`")
                         .toException();
             }
         }
@@ -183,7 +183,7 @@ final class BackupRunner implements JobRunner {
     private CompletableFuture<Void> commit(
             BackupManifest.Builder checked, List<String> warnings, LostRanges lost, StoreCheck check) {
         if (!lost.isEmpty()) {
-            checked.getBackupBuilder().setCondition(BackupCondition.BACKUP_CONDITION_DAMAGED);
+            checked.getBackupBuilder().setCondition(BackupCondition.BACKUP_CONDITION_CORRUPT);
         }
         BackupJob described = lost.addTo(
                 job.stored().getJob().toBuilder().addAllWarnings(warnings).build());
@@ -197,7 +197,7 @@ final class BackupRunner implements JobRunner {
                 new ControllerCommand.ChangeBackups(image -> image.backups().withScrub(check::addRepairs)));
     }
 
-    /** A parent that is gone or damaged only makes the backup a full one. */
+    /** A parent that is missing or corrupt only makes the backup a full one. */
     private CompletableFuture<BackupContents> readParent() {
 
         return broker.metadata()
@@ -209,7 +209,7 @@ final class BackupRunner implements JobRunner {
                     try {
                         return StoredObjects.read(store, parent.getContents(), BackupContents.parser());
                     } catch (ObjectStoreException e) {
-                        if (e.isDamage()) {
+                        if (e.isMissingOrCorrupt()) {
                             return BackupContents.getDefaultInstance();
                         }
                         throw e;
@@ -294,7 +294,7 @@ final class BackupRunner implements JobRunner {
                 backup.getSizeBytes(),
                 backup.getPartitionCount(),
                 backup.getPartitionCount());
-        boolean isPartial = backup.getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED;
+        boolean isPartial = backup.getCondition() == BackupCondition.BACKUP_CONDITION_CORRUPT;
         return job.complete(new ControllerCommand.ChangeBackups(image -> isPartial
                 ? BackupChanges.adopt(image.backups(), List.of(manifest))
                 : image.backups().withBackup(manifest)));

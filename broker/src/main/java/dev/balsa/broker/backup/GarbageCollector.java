@@ -266,7 +266,7 @@ public final class GarbageCollector {
             if (failures >= FAILURES_BEFORE_REPORT * (cause.reason() == ErrorReason.NO_LEADER ? 2 : 1)) {
                 String message = "unneeded objects are not being deleted: " + cause.message()
                         + (cause.reason() == ErrorReason.OBJECT_CORRUPT
-                                ? "; put the object back, or delete the backup that `balsa backup list` shows as damaged"
+                                ? "; put the object back, or delete the backup that `balsa backup list` shows as corrupt"
                                 : "");
                 if (problem.isEmpty()) {
                     LOG.warn("{}", message);

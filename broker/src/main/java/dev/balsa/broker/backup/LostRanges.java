@@ -1,7 +1,7 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.LostRange;
 import java.util.ArrayList;
@@ -18,13 +18,13 @@ public final class LostRanges {
 
     private final List<LostRange> ranges = new ArrayList<>();
 
-    static LostRange of(ObjectDamage damage) {
+    static LostRange of(ObjectCorruption finding) {
         return LostRange.newBuilder()
-                .setTopic(damage.getTopic())
-                .setPartition(damage.getPartition())
-                .setStartOffset(damage.getStartOffset())
-                .setEndOffset(damage.getEndOffset())
-                .setCause(damage.getProblem())
+                .setTopic(finding.getTopic())
+                .setPartition(finding.getPartition())
+                .setStartOffset(finding.getStartOffset())
+                .setEndOffset(finding.getEndOffset())
+                .setCause(finding.getProblem())
                 .build();
     }
 

@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Rebuilds a damaged object from other objects of its store. Only its checksum decides that this has worked. Blocks.
+ * Rebuilds a missing or corrupt object from other objects of its store. Only its checksum decides that this has worked.
+ * Blocks.
  */
 public record ObjectRebuild(ObjectStore store) {
     private static final int MAX_OTHER_BACKUPS = 100;
@@ -50,7 +51,7 @@ public record ObjectRebuild(ObjectStore store) {
                     ? Optional.of(UnsafeByteOperations.unsafeWrap(content))
                     : Optional.empty();
         } catch (ObjectStoreException e) {
-            if (e.isDamage()) {
+            if (e.isMissingOrCorrupt()) {
                 return Optional.empty();
             }
             throw e;

@@ -15,11 +15,14 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Uploads a damaged object again from any intact copy, or else determines what its loss means. Control thread only. */
+/**
+ * Uploads a missing or corrupt object again from any intact copy, or else determines what its loss means. Control
+ * thread only.
+ */
 record ObjectRepair(BackupDependencies broker) {
     private static final Logger LOG = LoggerFactory.getLogger(ObjectRepair.class);
 
-    /** What has become of a damaged object. */
+    /** What has become of a corrupt object. */
     enum Outcome {
         REPAIRED,
         /** A restore does without it, but it could not be written. */

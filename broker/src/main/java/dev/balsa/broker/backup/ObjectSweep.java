@@ -107,7 +107,7 @@ final class ObjectSweep {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
                         boolean isCurrent =
                                 after.backups().deleted().equals(image.backups().deleted())
-                                        // The store can still refuse these deletions.
+                                        // The store can still reject these deletions.
                                         && image.backups().deleting().isEmpty()
                                         && after.fenced().equals(basis.fenced());
                         return isCurrent

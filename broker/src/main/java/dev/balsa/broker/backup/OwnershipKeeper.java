@@ -44,8 +44,8 @@ final class OwnershipKeeper {
 
     /** Call it for a new term, takeover or forced recovery, while no update runs. */
     void restart(MetadataImage image) {
-        // During a probation, an original that is still running advances its epoch first.
-        dueNanos = broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * intervalNanos() : 0);
+        // During a grace period, an original that is still running advances its epoch first.
+        dueNanos = broker.clock().nanos() + (StoreOwnership.isInGracePeriod(image) ? 2 * intervalNanos() : 0);
         // Before the first epoch, the cluster has no objects that a copy could share.
         standing = image.ownershipEpoch().sequence() == 0 ? Standing.ESTABLISHED : Standing.NEW;
         confirmedNanos = broker.clock().nanos() - TimeUnit.MILLISECONDS.toNanos(2 * MAX_POLL_MS);
@@ -82,7 +82,7 @@ final class OwnershipKeeper {
         boolean isDue = isVersioned
                 ? broker.millisSince(checkedNanos) >= pollMs()
                 : isCollecting && broker.millisSince(checkedNanos) >= MIN_INTERVAL_MS;
-        if (isDue && !StoreOwnership.isOnProbation(image)) {
+        if (isDue && !StoreOwnership.isInGracePeriod(image)) {
             var _ = update(image);
         }
     }
@@ -92,7 +92,7 @@ final class OwnershipKeeper {
         if (update.isDone()) {
             checkedNanos = broker.clock().nanos();
             boolean isDue = checkedNanos - dueNanos >= 0;
-            update = !isDue && (!isVersioned || StoreOwnership.isOnProbation(image))
+            update = !isDue && (!isVersioned || StoreOwnership.isInGracePeriod(image))
                     ? CompletableFuture.completedFuture(null)
                     : broker.store(ObjectStorage.Pool.CONTROL, ObjectStore::isVersioned)
                             .thenCompose(versioned -> {

@@ -3,7 +3,7 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /** Changes the state of the scrub, and keeps it small. */
 final class ScrubChanges {
-    static final int MAX_DAMAGE = 64;
+    static final int MAX_FINDINGS = 64;
     private static final int MAX_SUSPECTS = 256;
 
     private ScrubChanges() {}
@@ -28,7 +28,7 @@ final class ScrubChanges {
     /** @param rejected receives the keys that there is no room for */
     static ScrubState.Builder addSuspects(ScrubState.Builder scrub, List<String> keys, List<String> rejected) {
         Set<String> known = new HashSet<>(scrub.getSuspectsList());
-        scrub.getDamageList().forEach(damage -> known.add(damage.getKey()));
+        scrub.getFindingsList().forEach(finding -> known.add(finding.getKey()));
         for (String key : keys) {
             if (ObjectStore.isKey(key) && known.add(key)) {
                 if (scrub.getSuspectsCount() < MAX_SUSPECTS) {
@@ -45,7 +45,7 @@ final class ScrubChanges {
     static Set<String> keys(ScrubStateOrBuilder scrub) {
         return Stream.concat(
                         scrub.getSuspectsList().stream(),
-                        scrub.getDamageList().stream().map(ObjectDamage::getKey))
+                        scrub.getFindingsList().stream().map(ObjectCorruption::getKey))
                 // An index can be rebuilt only from an intact segment.
                 .flatMap(key -> Stream.concat(
                         Stream.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey).stream()))
@@ -60,21 +60,21 @@ final class ScrubChanges {
      */
     static ScrubState.Builder conclude(
             ScrubState.Builder scrub, ScrubState before, StoreCheck check, boolean isComplete) {
-        Map<String, ObjectDamage> found = new LinkedHashMap<>();
-        check.findings().forEach(damage -> found.put(damage.getKey(), damage));
+        Map<String, ObjectCorruption> found = new LinkedHashMap<>();
+        check.findings().forEach(finding -> found.put(finding.getKey(), finding));
         Predicate<String> wasSkipped = key -> check.unlisted().containsKey(ObjectKeys.partitionOf(key));
-        before.getDamageList().stream()
-                .filter(damage -> wasSkipped.test(damage.getKey()))
-                .forEach(damage -> found.putIfAbsent(damage.getKey(), damage));
-        List<ObjectDamage> sorted = (found.size() > MAX_DAMAGE ? joinMissing(found.values()) : found.values())
+        before.getFindingsList().stream()
+                .filter(finding -> wasSkipped.test(finding.getKey()))
+                .forEach(finding -> found.putIfAbsent(finding.getKey(), finding));
+        List<ObjectCorruption> sorted = (found.size() > MAX_FINDINGS ? joinMissing(found.values()) : found.values())
                 .stream()
-                        .sorted(Comparator.comparing(ObjectDamage::getOnlyCopy)
-                                .thenComparingLong(ObjectDamage::getLastSequence)
+                        .sorted(Comparator.comparing(ObjectCorruption::getOnlyCopy)
+                                .thenComparingLong(ObjectCorruption::getLastSequence)
                                 .reversed()
-                                .thenComparing(ObjectDamage::getKey))
+                                .thenComparing(ObjectCorruption::getKey))
                         .toList();
-        ObjectDamage.Builder overflow = check.overflow().toBuilder();
-        sorted.stream().skip(MAX_DAMAGE).forEach(damage -> merge(overflow, damage));
+        ObjectCorruption.Builder overflow = check.overflow().toBuilder();
+        sorted.stream().skip(MAX_FINDINGS).forEach(finding -> merge(overflow, finding));
         if (overflow.getNeedsReading()) {
             scrub.setOverflowPredatesRead(false);
         }
@@ -88,8 +88,8 @@ final class ScrubChanges {
         List<String> suspects = scrub.getSuspectsList().stream()
                 .filter(key -> !before.getSuspectsList().contains(key) || wasSkipped.test(key))
                 .toList();
-        scrub.clearDamage()
-                .addAllDamage(sorted.subList(0, Math.min(sorted.size(), MAX_DAMAGE)))
+        scrub.clearFindings()
+                .addAllFindings(sorted.subList(0, Math.min(sorted.size(), MAX_FINDINGS)))
                 .clearSuspects()
                 .addAllSuspects(suspects);
         return check.addRepairs(overflow.getProblem().isEmpty() ? scrub.clearOverflow() : scrub.setOverflow(overflow));
@@ -99,17 +99,18 @@ final class ScrubChanges {
      * Joins the missing objects of adjacent offsets under the first one's key. That has the whole partition checked,
      * which finds the others again without a download.
      */
-    private static List<ObjectDamage> joinMissing(Collection<ObjectDamage> findings) {
-        List<ObjectDamage> byOffset = findings.stream()
-                .sorted(Comparator.<ObjectDamage, String>comparing(damage -> ObjectKeys.partitionOf(damage.getKey()))
-                        .thenComparing(ObjectDamage::getOnlyCopy)
-                        .thenComparingLong(ObjectDamage::getStartOffset))
+    private static List<ObjectCorruption> joinMissing(Collection<ObjectCorruption> findings) {
+        List<ObjectCorruption> byOffset = findings.stream()
+                .sorted(Comparator.<ObjectCorruption, String>comparing(
+                                finding -> ObjectKeys.partitionOf(finding.getKey()))
+                        .thenComparing(ObjectCorruption::getOnlyCopy)
+                        .thenComparingLong(ObjectCorruption::getStartOffset))
                 .toList();
-        List<ObjectDamage> joined = new ArrayList<>();
-        for (ObjectDamage next : byOffset) {
+        List<ObjectCorruption> joined = new ArrayList<>();
+        for (ObjectCorruption next : byOffset) {
             if (!joined.isEmpty() && continues(joined.getLast(), next)) {
-                ObjectDamage run = joined.removeLast();
-                ObjectDamage.Builder longer = run.toBuilder();
+                ObjectCorruption run = joined.removeLast();
+                ObjectCorruption.Builder longer = run.toBuilder();
                 merge(longer, next);
                 joined.add(longer.setProblem(run.getProblem())
                         .setEndOffset(Math.max(run.getEndOffset(), next.getEndOffset()))
@@ -121,7 +122,7 @@ final class ScrubChanges {
         return joined;
     }
 
-    private static boolean continues(ObjectDamage run, ObjectDamage next) {
+    private static boolean continues(ObjectCorruption run, ObjectCorruption next) {
         return !run.getTopic().isEmpty()
                 && ObjectKeys.partitionOf(run.getKey()).equals(ObjectKeys.partitionOf(next.getKey()))
                 && !run.getNeedsReading()
@@ -131,11 +132,11 @@ final class ScrubChanges {
                 && next.getStartOffset() <= run.getEndOffset();
     }
 
-    /** Marks a backup as damaged until the next check has found the objects that it lacks. */
-    static ScrubState.Builder addDamagedBackup(ScrubState.Builder scrub, BackupManifest manifest) {
+    /** Marks a backup as corrupt until the next check has found the objects that it lacks. */
+    static ScrubState.Builder addCorruptBackup(ScrubState.Builder scrub, BackupManifest manifest) {
         merge(
                 scrub.getOverflowBuilder(),
-                ObjectDamage.newBuilder()
+                ObjectCorruption.newBuilder()
                         .setFirstSequence(manifest.getSequence())
                         .setLastSequence(manifest.getSequence())
                         .build());
@@ -143,7 +144,7 @@ final class ScrubChanges {
     }
 
     /** The sum affects every backup between the oldest and the newest one that a part affects. */
-    static void merge(ObjectDamage.Builder sum, ObjectDamage part) {
+    static void merge(ObjectCorruption.Builder sum, ObjectCorruption part) {
         if (part.getLastSequence() > 0) {
             sum.setFirstSequence(
                             sum.getLastSequence() == 0

@@ -2,7 +2,7 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,12 +17,12 @@ record ScrubFindings(BackupState state) {
 
     /** Returns one message for each partition that has lost records. */
     List<String> lostRecords() {
-        Map<String, List<ObjectDamage>> byPartition = new TreeMap<>();
-        for (ObjectDamage damage : state.scrub().getDamageList()) {
-            if (damage.getOnlyCopy()) {
+        Map<String, List<ObjectCorruption>> byPartition = new TreeMap<>();
+        for (ObjectCorruption finding : state.scrub().getFindingsList()) {
+            if (finding.getOnlyCopy()) {
                 byPartition
-                        .computeIfAbsent(partition(damage), _ -> new ArrayList<>())
-                        .add(damage);
+                        .computeIfAbsent(partition(finding), _ -> new ArrayList<>())
+                        .add(finding);
             }
         }
         List<String> messages = new ArrayList<>();
@@ -34,10 +34,10 @@ record ScrubFindings(BackupState state) {
         return messages;
     }
 
-    private String lostRecords(List<ObjectDamage> lost) {
-        ObjectDamage first = lost.getFirst();
+    private String lostRecords(List<ObjectCorruption> lost) {
+        ObjectCorruption first = lost.getFirst();
         long endOffset =
-                lost.stream().mapToLong(ObjectDamage::getEndOffset).max().orElseThrow();
+                lost.stream().mapToLong(ObjectCorruption::getEndOffset).max().orElseThrow();
         List<String> backups = backups(lost);
         return partition(first) + " has lost the offsets "
                 + abbreviate(
@@ -48,10 +48,10 @@ record ScrubFindings(BackupState state) {
                 + first.getTopic() + " --partition " + first.getPartition() + " --before " + endOffset + "`";
     }
 
-    private static List<ObjectDamage> joinAdjacent(List<ObjectDamage> lost) {
-        List<ObjectDamage> joined = new ArrayList<>();
+    private static List<ObjectCorruption> joinAdjacent(List<ObjectCorruption> lost) {
+        List<ObjectCorruption> joined = new ArrayList<>();
         lost.stream()
-                .sorted(Comparator.comparingLong(ObjectDamage::getStartOffset))
+                .sorted(Comparator.comparingLong(ObjectCorruption::getStartOffset))
                 .forEach(next -> {
                     if (joined.isEmpty() || joined.getLast().getEndOffset() < next.getStartOffset()) {
                         joined.add(next);
@@ -65,19 +65,19 @@ record ScrubFindings(BackupState state) {
     }
 
     /** Describes the backups that cannot be restored in full. */
-    Optional<String> damagedBackups() {
-        List<ObjectDamage> all = Stream.concat(
-                        state.scrub().getDamageList().stream(),
+    Optional<String> corruptBackups() {
+        List<ObjectCorruption> all = Stream.concat(
+                        state.scrub().getFindingsList().stream(),
                         Stream.of(state.scrub().getOverflow()))
-                .filter(damage -> !backups(List.of(damage)).isEmpty())
+                .filter(finding -> !backups(List.of(finding)).isEmpty())
                 .toList();
         if (all.isEmpty()) {
             return Optional.empty();
         }
         List<String> losses = all.stream()
-                .map(damage -> damage.getTopic().isEmpty()
-                        ? damage.getProblem()
-                        : "offsets " + offsets(damage) + " of " + partition(damage) + ", as " + damage.getProblem())
+                .map(finding -> finding.getTopic().isEmpty()
+                        ? finding.getProblem()
+                        : "offsets " + offsets(finding) + " of " + partition(finding) + ", as " + finding.getProblem())
                 .toList();
         return Optional.of(
                 "the backups " + abbreviate(backups(all)) + " cannot be restored in full: "
@@ -85,12 +85,12 @@ record ScrubFindings(BackupState state) {
                         + "; put the objects back, or run `balsa backup create` and then delete these backups. `balsa backup describe` lists what each one lacks");
     }
 
-    /** Describes the damage that has cost no records and no backup so far. */
+    /** Describes the corruption that has cost no records and no backup so far. */
     Optional<String> unrepaired() {
-        return state.scrub().getDamageList().stream()
-                .filter(damage -> !damage.getOnlyCopy() && damage.getLastSequence() == 0)
+        return state.scrub().getFindingsList().stream()
+                .filter(finding -> !finding.getOnlyCopy() && finding.getLastSequence() == 0)
                 .findFirst()
-                .map(damage -> damage.getProblem() + ". Its content survives, but it has not been uploaded again yet;"
+                .map(finding -> finding.getProblem() + ". Its content survives, but it has not been uploaded again yet;"
                         + " check that the object store accepts writes");
     }
 
@@ -104,19 +104,19 @@ record ScrubFindings(BackupState state) {
                         + "); find the cause. This warning ends after a day, or with a clean `balsa backup scrub`");
     }
 
-    private List<String> backups(List<ObjectDamage> damage) {
+    private List<String> backups(List<ObjectCorruption> findings) {
         return state.backups().stream()
-                .filter(manifest -> damage.stream().anyMatch(one -> BackupState.affects(one, manifest)))
+                .filter(manifest -> findings.stream().anyMatch(one -> BackupState.affects(one, manifest)))
                 .map(manifest -> manifest.getBackup().getBackupId())
                 .toList();
     }
 
-    private static String partition(ObjectDamage damage) {
-        return new PartitionId(damage.getTopic(), damage.getPartition()).toString();
+    private static String partition(ObjectCorruption finding) {
+        return new PartitionId(finding.getTopic(), finding.getPartition()).toString();
     }
 
-    private static String offsets(ObjectDamage damage) {
-        return damage.getStartOffset() + " to " + Math.max(damage.getStartOffset(), damage.getEndOffset() - 1);
+    private static String offsets(ObjectCorruption finding) {
+        return finding.getStartOffset() + " to " + Math.max(finding.getStartOffset(), finding.getEndOffset() - 1);
     }
 
     private static String abbreviate(List<String> names) {

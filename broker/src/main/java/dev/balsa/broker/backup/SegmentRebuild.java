@@ -43,7 +43,7 @@ public record SegmentRebuild(ObjectStore store) {
                     && (int) in.getChecksum().getValue() == segment.getChecksum();
             return isSame ? Optional.of(content) : Optional.empty();
         } catch (ObjectStoreException e) {
-            if (e.isDamage()) {
+            if (e.isMissingOrCorrupt()) {
                 return Optional.empty();
             }
             throw e;
@@ -61,7 +61,7 @@ public record SegmentRebuild(ObjectStore store) {
         return Optional.empty();
     }
 
-    /** Returns the chunks with entries of the segment, by their end. A damaged backup contributes none. */
+    /** Returns the chunks with entries of the segment, by their end. A corrupt backup contributes none. */
     private NavigableMap<Long, NeededObject> chunks(String key, ScannedSegment.Outline outline) throws IOException {
         NavigableMap<Long, NeededObject> chunks = new TreeMap<>();
         List<String> manifests =
@@ -81,7 +81,7 @@ public record SegmentRebuild(ObjectStore store) {
                             .forEach(one -> chunks.merge(one.chunk().getEnd(), one, SegmentRebuild::longer));
                 }
             } catch (ObjectStoreException e) {
-                if (!e.isDamage()) {
+                if (!e.isMissingOrCorrupt()) {
                     throw e;
                 }
             }

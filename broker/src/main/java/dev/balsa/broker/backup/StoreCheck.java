@@ -10,7 +10,7 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.internal.v1.ScrubState;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the objects of a {@link StoreWalk}, repairs the damaged ones, and collects those that stay damaged. Control
- * thread only, and for one use.
+ * Checks the objects of a {@link StoreWalk}, repairs the missing or corrupt ones, and collects those beyond repair.
+ * Control thread only, and for one use.
  */
 final class StoreCheck implements StoreWalk.Visitor {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCheck.class);
@@ -55,11 +55,11 @@ final class StoreCheck implements StoreWalk.Visitor {
     private final Scope scope;
     private final ObjectRepair repair;
     private final StoreWalk walk;
-    private final Map<String, ObjectDamage.Builder> findings = new LinkedHashMap<>();
-    private final Set<String> damagedPartitions = new HashSet<>();
+    private final Map<String, ObjectCorruption.Builder> findings = new LinkedHashMap<>();
+    private final Set<String> corruptPartitions = new HashSet<>();
     private final Set<String> surviving = new HashSet<>();
     private final Set<String> unwanted = new HashSet<>();
-    private final ObjectDamage.Builder overflow = ObjectDamage.newBuilder();
+    private final ObjectCorruption.Builder overflow = ObjectCorruption.newBuilder();
     private long candidateSequence;
     private long repaired;
     private String repairedProblem = "";
@@ -88,12 +88,12 @@ final class StoreCheck implements StoreWalk.Visitor {
         return walk.skip(other).thenCompose(_ -> walk.backups(List.of(manifest)));
     }
 
-    List<ObjectDamage> findings() {
-        return findings.values().stream().map(ObjectDamage.Builder::build).toList();
+    List<ObjectCorruption> findings() {
+        return findings.values().stream().map(ObjectCorruption.Builder::build).toList();
     }
 
     /** Whether the object is missing or corrupt after the repairs. False for findings beyond the limit. */
-    boolean isDamaged(String key) {
+    boolean isCorrupt(String key) {
         // The index of a lost segment is no finding of its own.
         return Stream.of(Optional.of(key), ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey))
                 .flatMap(Optional::stream)
@@ -101,7 +101,7 @@ final class StoreCheck implements StoreWalk.Visitor {
     }
 
     /** Sums up further findings; the default instance if there are none. */
-    ObjectDamage overflow() {
+    ObjectCorruption overflow() {
         return overflow.build();
     }
 
@@ -129,14 +129,14 @@ final class StoreCheck implements StoreWalk.Visitor {
 
     @Override
     public boolean revisits(String partition) {
-        return damagedPartitions.contains(partition);
+        return corruptPartitions.contains(partition);
     }
 
     @Override
     public CompletableFuture<?> visit(long sequence, List<NeededObject> objects, Set<String> shared) {
         List<NeededObject> fresh = new ArrayList<>();
         for (NeededObject needed : objects) {
-            ObjectDamage.Builder known = findings.get(needed.key());
+            ObjectCorruption.Builder known = findings.get(needed.key());
             if (known != null && !surviving.contains(needed.key())) {
                 addBackup(known, sequence);
             } else if (known == null && (!shared.contains(needed.key()) || unwanted.remove(needed.key()))) {
@@ -204,28 +204,28 @@ final class StoreCheck implements StoreWalk.Visitor {
         }
         boolean reads = scope.reads.test(needed.key()) || needed.role() == NeededObject.Role.METADATA;
         return broker.store(ObjectStorage.Pool.SCRUB, store -> inspect(store, needed, reads))
-                .thenCompose(damage -> {
+                .thenCompose(finding -> {
                     scope.onChecked.accept(reads ? needed.object().getSizeBytes() : 0);
-                    return damage.isEmpty()
+                    return finding.isEmpty()
                             ? CompletableFuture.completedFuture(null)
                             : isNeeded(sequence, needed)
                                     .thenCompose(isNeeded -> isNeeded
                                             ? remedy.apply(needed)
                                                     .thenAccept(outcome ->
-                                                            onOutcome(sequence, needed, damage.get(), outcome))
+                                                            onOutcome(sequence, needed, finding.get(), outcome))
                                             : CompletableFuture.completedFuture(null));
                 });
     }
 
     /** Reads a corrupt object twice, since the fault may have been in the response. Blocks. */
-    private static Optional<ObjectDamage.Builder> inspect(ObjectStore store, NeededObject needed, boolean reads)
+    private static Optional<ObjectCorruption.Builder> inspect(ObjectStore store, NeededObject needed, boolean reads)
             throws IOException {
-        if (StoredObjects.damage(store, needed.object(), reads).isEmpty()) {
+        if (StoredObjects.findCorruption(store, needed.object(), reads).isEmpty()) {
             return Optional.empty();
         }
-        Optional<String> absence = StoredObjects.damage(store, needed.object(), /* reads= */ false);
-        return (absence.isPresent() ? absence : StoredObjects.damage(store, needed.object(), reads))
-                .map(problem -> ObjectDamage.newBuilder()
+        Optional<String> absence = StoredObjects.findCorruption(store, needed.object(), /* reads= */ false);
+        return (absence.isPresent() ? absence : StoredObjects.findCorruption(store, needed.object(), reads))
+                .map(problem -> ObjectCorruption.newBuilder()
                         .setKey(needed.key())
                         .setProblem(problem)
                         .setTopic(needed.topic())
@@ -250,18 +250,18 @@ final class StoreCheck implements StoreWalk.Visitor {
             if (!result) {
                 // An older backup may still need it.
                 unwanted.add(needed.key());
-                damagedPartitions.add(partition);
+                corruptPartitions.add(partition);
             }
             return result;
         });
     }
 
     private void onOutcome(
-            long sequence, NeededObject needed, ObjectDamage.Builder damage, ObjectRepair.Outcome outcome) {
+            long sequence, NeededObject needed, ObjectCorruption.Builder finding, ObjectRepair.Outcome outcome) {
         if (outcome == ObjectRepair.Outcome.REPAIRED) {
-            LOG.warn("Uploaded an object again from an intact copy, because {}", damage.getProblem());
+            LOG.warn("Uploaded an object again from an intact copy, because {}", finding.getProblem());
             repaired++;
-            repairedProblem = damage.getProblem();
+            repairedProblem = finding.getProblem();
             return;
         }
         if (outcome == ObjectRepair.Outcome.SURVIVES) {
@@ -270,7 +270,7 @@ final class StoreCheck implements StoreWalk.Visitor {
             }
             surviving.add(needed.key());
         } else if (needed.role() == NeededObject.Role.INDEX) {
-            // Only a damaged segment has no index, and that is the finding.
+            // Only a corrupt segment has no index, and that is the finding.
             String logKey =
                     ObjectKeys.SegmentKey.parse(needed.key()).orElseThrow().logKey();
             if (!findings.containsKey(logKey) && findings.size() < MAX_FINDINGS) {
@@ -283,16 +283,16 @@ final class StoreCheck implements StoreWalk.Visitor {
             // Both copies are lost, and the first one is the finding.
             return;
         } else {
-            addBackup(damage.setOnlyCopy(outcome == ObjectRepair.Outcome.LOST_ONLY_COPY), sequence);
+            addBackup(finding.setOnlyCopy(outcome == ObjectRepair.Outcome.LOST_ONLY_COPY), sequence);
         }
-        damagedPartitions.add(ObjectKeys.partitionOf(needed.key()));
+        corruptPartitions.add(ObjectKeys.partitionOf(needed.key()));
         if (findings.size() < MAX_FINDINGS) {
-            findings.put(needed.key(), damage);
+            findings.put(needed.key(), finding);
         } else {
             // It is not remembered, so any older backup may share it.
             ScrubChanges.merge(
                     overflow,
-                    damage.setFirstSequence(1)
+                    finding.setFirstSequence(1)
                             .setLastSequence(sequence == StoreWalk.TOPICS ? newestSequence() : sequence)
                             .build());
         }
@@ -303,9 +303,9 @@ final class StoreCheck implements StoreWalk.Visitor {
         return backups.isEmpty() ? 0 : backups.getFirst().getSequence();
     }
 
-    private static void addBackup(ObjectDamage.Builder damage, long sequence) {
+    private static void addBackup(ObjectCorruption.Builder finding, long sequence) {
         if (sequence != StoreWalk.TOPICS) {
-            damage.setFirstSequence(sequence).setLastSequence(Math.max(sequence, damage.getLastSequence()));
+            finding.setFirstSequence(sequence).setLastSequence(Math.max(sequence, finding.getLastSequence()));
         }
     }
 }

@@ -25,9 +25,9 @@ public record StoreMaintenanceHealth(BackupDependencies broker, GarbageCollector
     public List<Problem> checkWhileStoreWorks() {
         Optional<Problem> rejected = broker.objects()
                 .stats()
-                .refusedDeletion()
-                .map(refusal -> BackupHealth.warning(
-                        OBJECTS_NOT_DELETED, "the object store refuses deletions: " + refusal.message()));
+                .rejectedDeletion()
+                .map(rejection -> BackupHealth.warning(
+                        OBJECTS_NOT_DELETED, "the object store rejects deletions: " + rejection.message()));
         return Stream.concat(collector.problem().or(() -> rejected).stream(), scrubber.problem().stream())
                 .toList();
     }

@@ -41,7 +41,7 @@ record StoreOwnership(BackupDependencies broker) {
     }
 
     /** Whether a forced recovery has happened since the last epoch. The original may still be running then. */
-    static boolean isOnProbation(MetadataImage image) {
+    static boolean isInGracePeriod(MetadataImage image) {
         OwnershipEpoch epoch = image.ownershipEpoch();
         return epoch.fencedDirectories() != image.fenced().size() && takeover(image) < epoch.sequence();
     }
@@ -57,15 +57,15 @@ record StoreOwnership(BackupDependencies broker) {
     }
 
     /**
-     * Like {@link #requireOwner}, but also fails during a probation or a move of the store. Returns linearizably read
-     * metadata.
+     * Like {@link #requireOwner}, but also fails during a grace period or a move of the store. Returns linearizably
+     * read metadata.
      */
     CompletableFuture<MetadataImage> requireMayDelete() {
         return check(/* overrules= */ false)
                 .thenCompose(checked -> checked.image().isStoreFrozen()
                         ? Futures.failed(
                                 Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
-                        : isOnProbation(checked.image())
+                        : isInGracePeriod(checked.image())
                                 ? Futures.failed(
                                         Failures.noLeader(
                                                 "after a forced recovery, no object is deleted for twice object.store.gc.interval.ms, in case this cluster is a copy of a running one; retry later"))
@@ -88,7 +88,7 @@ record StoreOwnership(BackupDependencies broker) {
                     broker.ids().get().getLeastSignificantBits(),
                     image.fenced().size());
             boolean isNew = epoch.sequence() <= takeover(image)
-                    || isOnProbation(image)
+                    || isInGracePeriod(image)
                     || !checked.isOwner()
                     || (advances && checked.isPublished());
             if (!isNew && checked.isPublished()) {
@@ -148,7 +148,7 @@ record StoreOwnership(BackupDependencies broker) {
             } catch (ObjectStoreException e) {
                 if (e.kind() == ObjectStoreException.Kind.NOT_FOUND) {
                     break;
-                } else if (!e.isDamage()) {
+                } else if (!e.isMissingOrCorrupt()) {
                     throw e;
                 }
             }

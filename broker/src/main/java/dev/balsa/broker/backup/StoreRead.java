@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Downloads and verifies the objects of a {@link StoreWalk} one by one, at the configured rate, and reports the damaged
- * ones as suspects. It continues after a cursor, because a pass can take days. Control thread only, and for one use.
+ * Downloads and verifies the objects of a {@link StoreWalk} one by one, at the configured rate, and reports the missing
+ * or corrupt ones as suspects. It continues after a cursor, because a pass can take days. Control thread only, and for
+ * one use.
  */
 final class StoreRead implements StoreWalk.Visitor {
     private static final long CHECKPOINT_MS = 300_000;

@@ -13,7 +13,7 @@ import dev.balsa.common.net.Backoff;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.internal.v1.ScrubCursor;
 import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.ScrubStateOrBuilder;
@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Scrubs the object store, on the active controller. A <em>check</em> looks for missing objects, repairs them, and
- * commits what stays damaged. A <em>read</em> downloads everything, slowly, and leaves what it finds to the next check.
- * Control thread only, unless noted.
+ * commits what it cannot repair. A <em>read</em> downloads everything, slowly, and leaves what it finds to the next
+ * check. Control thread only, unless noted.
  */
 public final class StoreScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(StoreScrubber.class);
@@ -95,7 +95,7 @@ public final class StoreScrubber {
     private final BackupDependencies broker;
     private final Suspects suspects;
 
-    /** Reads keep reporting a damaged object that the findings have no room for, so a repeat waits for a recheck. */
+    /** Reads keep reporting a corrupt object that the findings have no room for, so a repeat waits for a recheck. */
     private final Set<String> checkedSuspects = new HashSet<>();
 
     private volatile Activity checks;
@@ -141,8 +141,8 @@ public final class StoreScrubber {
                 .setCheckedObjects(running.objects.get())
                 .setCheckedBytes(running.bytes.get())
                 .setError(running.error.map(Failure::message).orElse(""))
-                .addAllDamage(findings.lostRecords())
-                .addAllDamage(Stream.of(findings.damagedBackups(), findings.unrepaired())
+                .addAllCorruption(findings.lostRecords())
+                .addAllCorruption(Stream.of(findings.corruptBackups(), findings.unrepaired())
                         .flatMap(Optional::stream)
                         .toList())
                 .build();
@@ -183,7 +183,7 @@ public final class StoreScrubber {
         ClusterTime now = broker.clusterClock().now();
         return scrub.hasCursor()
                 || scrub.getReadRequested()
-                || (scrub.getOverflow().getNeedsReading() && scrub.getDamageCount() < ScrubChanges.MAX_DAMAGE)
+                || (scrub.getOverflow().getNeedsReading() && scrub.getFindingsCount() < ScrubChanges.MAX_FINDINGS)
                 || now.estimateMs() - scrub.getReadAtMs() >= intervalMs()
                 || scrub.getReadAtMs() > now.plausibleUntilMs();
     }
@@ -227,7 +227,7 @@ public final class StoreScrubber {
     private void checkIfDue(BackupState state) {
         ScrubState scrub = state.scrub();
         boolean isRequested = scrub.getRequested() > scrub.getCompleted() && !scrub.getReadRequested();
-        boolean hasFindings = scrub.getDamageCount() > 0 || scrub.hasOverflow();
+        boolean hasFindings = scrub.getFindingsCount() > 0 || scrub.hasOverflow();
         if (!hasFindings || checkedSuspects.size() > MAX_CHECKED_SUSPECTS) {
             checkedSuspects.clear();
         }
@@ -296,10 +296,10 @@ public final class StoreScrubber {
 
     private static void logNewFindings(StoreCheck check, ScrubState before) {
         Set<String> known =
-                before.getDamageList().stream().map(ObjectDamage::getKey).collect(Collectors.toSet());
+                before.getFindingsList().stream().map(ObjectCorruption::getKey).collect(Collectors.toSet());
         check.findings().stream()
-                .filter(damage -> !before.hasOverflow() && !known.contains(damage.getKey()))
-                .forEach(damage -> LOG.error("The scrub could not repair an object: {}", damage.getProblem()));
+                .filter(finding -> !before.hasOverflow() && !known.contains(finding.getKey()))
+                .forEach(finding -> LOG.error("The scrub could not repair an object: {}", finding.getProblem()));
     }
 
     /** Commits nothing unless the state changes. */

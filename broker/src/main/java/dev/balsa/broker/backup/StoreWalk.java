@@ -160,7 +160,7 @@ final class StoreWalk {
                 ObjectStorage.Pool.SCRUB, store -> read(store, manifest.getContents(), BackupContents.parser()));
     }
 
-    /** Includes the description, and nothing else if that is damaged. */
+    /** Includes the description, and nothing else if that is corrupt. */
     private CompletableFuture<List<NeededObject>> objectsOf(NeededObject description) {
         return broker.store(ObjectStorage.Pool.SCRUB, store -> {
             List<NeededObject> objects = new ArrayList<>(List.of(description));
@@ -172,16 +172,16 @@ final class StoreWalk {
         });
     }
 
-    /** Returns empty if both copies are damaged. */
+    /** Returns empty if both copies are corrupt. */
     private <T> Optional<T> read(ObjectStore store, StoredObject object, Parser<T> parser) throws IOException {
         try {
             return Optional.of(StoredObjects.read(store, object, parser));
         } catch (ObjectStoreException e) {
-            // Unless the damage lasts, the objects behind this one would be skipped without a finding.
+            // Unless the corruption lasts, the objects behind this one would be skipped without a finding.
             for (StoredObject copy : StoredObjects.copies(object)) {
-                if (!e.isDamage() || StoredObjects.isIntact(store, copy)) {
+                if (!e.isMissingOrCorrupt() || StoredObjects.isIntact(store, copy)) {
                     throw new ObjectStoreException(
-                            e.isDamage() ? ObjectStoreException.Kind.UNAVAILABLE : e.kind(),
+                            e.isMissingOrCorrupt() ? ObjectStoreException.Kind.UNAVAILABLE : e.kind(),
                             String.valueOf(e.getMessage()),
                             e);
                 }

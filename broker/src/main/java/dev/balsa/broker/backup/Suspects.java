@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** The objects that reads on this broker have found damaged, until the active controller knows of them. Thread-safe. */
+/**
+ * The objects that reads on this broker have found missing or corrupt, until the active controller knows of them.
+ * Thread-safe.
+ */
 public final class Suspects {
     private static final int MAX_KEYS = 1_000;
     private static final long RETRY_MS = 1_000;

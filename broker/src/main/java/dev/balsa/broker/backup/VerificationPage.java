@@ -90,7 +90,7 @@ final class VerificationPage {
         List<ObjectProblem.Builder> problems = new ArrayList<>();
         List<StoredObject> copies = StoredObjects.copies(expected);
         for (StoredObject copy : copies) {
-            StoredObjects.damage(store, copy, /* reads= */ true)
+            StoredObjects.findCorruption(store, copy, /* reads= */ true)
                     .ifPresent(problem -> problems.add(
                             ObjectProblem.newBuilder().setKey(copy.getKey()).setProblem(problem)));
         }

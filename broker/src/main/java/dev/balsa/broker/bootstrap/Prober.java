@@ -50,12 +50,12 @@ public final class Prober implements AutoCloseable {
         @Nullable
         Object call;
 
-        /** The last short request that the peer has answered on this channel. */
+        /** The last short request that the peer has responded to on this channel. */
         @Nullable
-        NodeState answered;
+        NodeState confirmed;
 
-        /** The state of the channel at that answer. */
-        ConnectivityState answeredIn = ConnectivityState.IDLE;
+        /** The state of the channel at that response. */
+        ConnectivityState confirmedIn = ConnectivityState.IDLE;
 
         String endpoint = "";
         String problem = "";
@@ -67,7 +67,7 @@ public final class Prober implements AutoCloseable {
 
         void disconnect() {
             call = null;
-            answered = null;
+            confirmed = null;
             if (channel != null) {
                 channel.shutdownNow();
                 channel = null;
@@ -169,7 +169,7 @@ public final class Prober implements AutoCloseable {
 
     void probeNow(int nodeId) {
         peer(nodeId).dueMs = nowMs;
-        peer(nodeId).answered = null;
+        peer(nodeId).confirmed = null;
     }
 
     private Peer peer(int nodeId) {
@@ -193,16 +193,16 @@ public final class Prober implements AutoCloseable {
             peer.endpoint = endpoints.get(Math.floorMod(peer.failures, endpoints.size()));
             peer.channel = channels.apply(peer.endpoint);
         }
-        if (brokerRunning && peer.answered != null && peer.channel.getState(false) != peer.answeredIn) {
+        if (brokerRunning && peer.confirmed != null && peer.channel.getState(false) != peer.confirmedIn) {
             // The peer may have restarted with an empty directory, and then waits only briefly for survivors to call.
-            peer.answered = null;
+            peer.confirmed = null;
         }
-        if (brokerRunning && peer.answered != null && nowMs - peer.sentMs < discovery.minIntervalMs(id)) {
+        if (brokerRunning && peer.confirmed != null && nowMs - peer.sentMs < discovery.minIntervalMs(id)) {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
         NodeState request = discovery.request(id);
-        if (brokerRunning && request.equals(peer.answered) && !isRepetitionDue(peer, request)) {
+        if (brokerRunning && request.equals(peer.confirmed) && !isRepetitionDue(peer, request)) {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
@@ -263,9 +263,9 @@ public final class Prober implements AutoCloseable {
         }
         peer.problem = "";
         if (!request.getComplete()) {
-            peer.answered = request;
+            peer.confirmed = request;
             if (brokerRunning && peer.channel != null) {
-                peer.answeredIn = peer.channel.getState(false);
+                peer.confirmedIn = peer.channel.getState(false);
             }
         }
         try {

@@ -387,7 +387,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
         LineageRelation relation = store.relation(peer.getLineage());
         if (peer.getBrief() && !(relation instanceof LineageRelation.Continues)) {
-            // A fork is judged by its partners.
+            // A fork is checked by its partners.
             schedule.requireComplete(peer.getNodeId());
             prober.probeNow(peer.getNodeId());
         } else if (relation instanceof LineageRelation.Forked fork) {

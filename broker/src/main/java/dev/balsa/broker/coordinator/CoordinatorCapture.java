@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The state of a coordinator at the cut of a backup. It stays in the state database, so it may exceed the heap, and
- * outlives the leadership and the replica. Thread-safe and non-blocking.
+ * The state of a coordinator at the consistent cut of a backup. It stays in the state database, so it may exceed the
+ * heap, and outlives the leadership and the replica. Thread-safe and non-blocking.
  */
 public final class CoordinatorCapture implements AutoCloseable {
     private static final int MAX_OBJECT_BYTES = 512 << 10;

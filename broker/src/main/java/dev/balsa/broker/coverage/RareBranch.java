@@ -27,7 +27,7 @@ public enum RareBranch {
     PRODUCER_ID_RETIRED,
     TRANSACTIONAL_ID_EXPIRED,
     ORPHANED_TRANSACTION_ABORTED,
-    /** The cut of a backup delays a request to a transaction coordinator. */
+    /** The consistent cut of a backup delays a request to a transaction coordinator. */
     COMMIT_HELD_FOR_BACKUP,
     /** A group coordinator removes the members from before a forced recovery. */
     STALE_MEMBERS_REMOVED,

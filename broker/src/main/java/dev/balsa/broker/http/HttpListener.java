@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Jetty server with a limit on every resource that a client can use. It shares no thread with the broker, and scrapes
- * and extensions cannot take all of its own, so health probes are answered whatever else is stuck.
+ * and extensions cannot take all of its own, so health probes get a response whatever else is stuck.
  */
 public final class HttpListener {
     private static final String METRICS_PATH = "/metrics";

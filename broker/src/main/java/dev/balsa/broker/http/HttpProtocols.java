@@ -214,9 +214,9 @@ final class HttpProtocols {
                 }
             }
 
-            private boolean admit(Stream stream, long bytes, Callback onRefused) {
+            private boolean admit(Stream stream, long bytes, Callback onRejected) {
                 if (!charge.tryGrow(bytes)) {
-                    stream.reset(new ResetFrame(stream.getId(), ErrorCode.REFUSED_STREAM_ERROR.code), onRefused);
+                    stream.reset(new ResetFrame(stream.getId(), ErrorCode.REFUSED_STREAM_ERROR.code), onRejected);
                     return false;
                 }
                 stream.setAttribute(CHARGE, bytes);

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentMap;
  */
 public final class FairShares {
     /** The holder of memory that no principal is limited by. */
-    public static final String NOBODY = "User:ANONYMOUS";
+    public static final String ANONYMOUS = "User:ANONYMOUS";
 
     private static final int HELD_PER_FREE = 3;
 
@@ -18,7 +18,7 @@ public final class FairShares {
 
     /** @param freeBytes of the budget, before the acquisition */
     public boolean admits(String principal, long bytes, long freeBytes) {
-        if (principal.equals(NOBODY)) {
+        if (principal.equals(ANONYMOUS)) {
             return true;
         }
         long held = heldBytes.getOrDefault(principal, 0L);
@@ -27,7 +27,7 @@ public final class FairShares {
 
     /** Releases if negative. */
     public void add(String principal, long bytes) {
-        if (bytes != 0 && !principal.equals(NOBODY)) {
+        if (bytes != 0 && !principal.equals(ANONYMOUS)) {
             heldBytes.merge(principal, bytes, (held, more) -> held + more == 0 ? null : held + more);
         }
     }

@@ -29,7 +29,7 @@ public final class HeapAccount {
         return new HeapAccount(limitBytes, limitBytes, new AtomicLong(), 0);
     }
 
-    /** Records memory that cannot be refused, such as replicated state, or releases memory if negative. */
+    /** Records memory that cannot be rejected, such as replicated state, or releases memory if negative. */
     public void add(long bytes) {
         long used = usedBytes.addAndGet(bytes);
         long borrowed = borrowed(used) - borrowed(used - bytes);

@@ -5,7 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.BackupsChanged;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.internal.v1.ScrubState;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;
@@ -130,8 +130,8 @@ public record BackupState(
         return manifest.getBackup().toBuilder()
                 .setScheduled(manifest.getBackup().getScheduled() && !hasReturned(manifest))
                 .setCondition(
-                        isDamaged(manifest)
-                                ? BackupCondition.BACKUP_CONDITION_DAMAGED
+                        isCorrupt(manifest)
+                                ? BackupCondition.BACKUP_CONDITION_CORRUPT
                                 : BackupCondition.BACKUP_CONDITION_INTACT)
                 .build();
     }
@@ -150,16 +150,16 @@ public record BackupState(
         return deleting.contains(backupId) || abandoned.contains(backupId);
     }
 
-    public boolean isDamaged(BackupManifest manifest) {
+    public boolean isCorrupt(BackupManifest manifest) {
         return affects(scrub.getOverflow(), manifest)
-                || scrub.getDamageList().stream().anyMatch(damage -> affects(damage, manifest));
+                || scrub.getFindingsList().stream().anyMatch(finding -> affects(finding, manifest));
     }
 
-    /** Whether the backup cannot be restored in full because of the damage. */
-    public static boolean affects(ObjectDamage damage, BackupManifest manifest) {
-        return damage.getLastSequence() > 0
-                && damage.getFirstSequence() <= manifest.getSequence()
-                && manifest.getSequence() <= damage.getLastSequence();
+    /** Whether the backup cannot be restored in full because of the finding. */
+    public static boolean affects(ObjectCorruption finding, BackupManifest manifest) {
+        return finding.getLastSequence() > 0
+                && finding.getFirstSequence() <= manifest.getSequence()
+                && manifest.getSequence() <= finding.getLastSequence();
     }
 
     /** @throws FailureException {@code BACKUP_IN_PROGRESS} if a job is running */
@@ -240,7 +240,7 @@ public record BackupState(
         return hasReturned ? after.with(next -> next.addReturned(backupId)) : after;
     }
 
-    /** Begins a deletion, which ends with {@link #withRemoved} or {@link #withRefused}. */
+    /** Begins a deletion, which ends with {@link #withRemoved} or {@link #withRejected}. */
     public BackupState withDeleted(String backupId) {
         return isUnwanted(backupId) ? this : without(backupId).with(next -> next.addDeleting(backupId));
     }
@@ -260,8 +260,8 @@ public record BackupState(
                 : this;
     }
 
-    /** Undoes a deletion that the store has refused. */
-    public BackupState withRefused(BackupManifest manifest) {
+    /** Undoes a deletion that the store has rejected. */
+    public BackupState withRejected(BackupManifest manifest) {
         String backupId = manifest.getBackup().getBackupId();
         return deleting.contains(backupId) ? withoutDeletion(backupId).withBackup(manifest) : this;
     }

@@ -10,7 +10,7 @@ public enum Metric {
     NODE(Type.INFO, "The identity of this node. Always 1.", "cluster_id", "node_id"),
     STALL_SECONDS(
             Type.GAUGE,
-            "How long the slowest event loop or disk has left a probe unanswered. Near 0 when healthy.",
+            "How long the slowest event loop or disk has kept a probe waiting. Near 0 when healthy.",
             "component"),
 
     REQUESTS(
@@ -124,9 +124,10 @@ public enum Metric {
     TIERED_UPLOAD_LAG_SECONDS(
             Type.GAUGE, "The longest time that a closed segment has been waiting for this broker to upload it."),
     TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Partitions in which a read or the scrub has found tiered records lost."),
-    BACKUP_AGE_SECONDS(Type.GAUGE, "Time since the cut of the cluster's newest backup. +Inf if it has none."),
+    BACKUP_AGE_SECONDS(
+            Type.GAUGE, "Time since the consistent cut of the cluster's newest backup. +Inf if it has none."),
     BACKUP_FAILED(Type.GAUGE, "1 if the last backup or a restore of the cluster has failed."),
-    BACKUPS_DAMAGED(
+    BACKUPS_CORRUPT(
             Type.GAUGE, "Backups of the cluster that have lost objects, so that they cannot be restored in full."),
     BACKUP_UNPROTECTED(
             Type.GAUGE,

@@ -67,6 +67,6 @@ public interface ObjectStorage {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Has the scrub check an object that a read has found damaged. Best effort. */
+    /** Has the scrub check an object that a read has found missing or corrupt. Best effort. */
     default void suspect(String key) {}
 }

@@ -46,7 +46,7 @@ final class ObjectStream extends InputStream {
             byte[] bytes = StoredObjects.get(store, object.getKey(), position, isLast ? length + 1 : length);
             checksum.update(bytes);
             if (bytes.length != length || (isLast && (int) checksum.getValue() != object.getChecksum())) {
-                throw StoredObjects.damaged(object.getKey());
+                throw StoredObjects.corrupt(object.getKey());
             }
             position += length;
             isLastPart = isLast;

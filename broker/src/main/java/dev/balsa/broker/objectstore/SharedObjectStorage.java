@@ -114,7 +114,7 @@ public final class SharedObjectStorage implements ObjectStorage {
                 stats.bytesWritten(),
                 stats.failure().isEmpty() ? problem : stats.failure(),
                 stats.readsFail() || !problem.isEmpty(),
-                stats.refusedDeletion());
+                stats.rejectedDeletion());
     }
 
     @Override
@@ -221,15 +221,15 @@ public final class SharedObjectStorage implements ObjectStorage {
             probedNanos = nanoTime.getAsLong();
             probe = storage.submit(Pool.CONTROL, store -> {
                 confirm(store, expected);
-                if (stats.refusedDeletion().isPresent() && !isFrozen.getAsBoolean()) {
-                    store.delete(stats.refusedDeletion().get().probeKey());
+                if (stats.rejectedDeletion().isPresent() && !isFrozen.getAsBoolean()) {
+                    store.delete(stats.rejectedDeletion().get().probeKey());
                 }
                 return true;
             });
         }
     }
 
-    /** Whether the store has answered that it lacks this marker. */
+    /** Whether the store has responded that it lacks this marker. */
     public boolean lacksMarker(String storeId) {
         Verdict last = verdict;
         return last.lacksMarker() && last.expected().storeId().equals(storeId);

@@ -22,15 +22,15 @@ final class StoreCounters {
     private final LongAdder errors = new LongAdder();
     private volatile String readFailure = "";
     private volatile String otherFailure = "";
-    private volatile Optional<ObjectStoreStats.Refusal> refusedDeletion = Optional.empty();
+    private volatile Optional<ObjectStoreStats.Rejection> rejectedDeletion = Optional.empty();
 
     void succeeded(Access access, String key) {
         if (access == Access.READ) {
             readFailure = "";
         } else if (access == Access.DELETE) {
             // A policy can allow deletions in some folders only.
-            refusedDeletion =
-                    refusedDeletion.filter(refusal -> !refusal.probeKey().equals(ObjectKeys.probeBeside(key)));
+            rejectedDeletion =
+                    rejectedDeletion.filter(rejection -> !rejection.probeKey().equals(ObjectKeys.probeBeside(key)));
         }
         if (access != Access.OPTIONAL) {
             otherFailure = "";
@@ -39,13 +39,13 @@ final class StoreCounters {
 
     void failed(Access access, String key, ObjectStoreException cause) {
         String message = String.valueOf(cause.getMessage());
-        boolean isRefused = cause.kind() == ObjectStoreException.Kind.MISCONFIGURED;
-        if (isRefused && access == Access.DELETE) {
-            refusedDeletion = Optional.of(new ObjectStoreStats.Refusal(ObjectKeys.probeBeside(key), message));
+        boolean isRejected = cause.kind() == ObjectStoreException.Kind.MISCONFIGURED;
+        if (isRejected && access == Access.DELETE) {
+            rejectedDeletion = Optional.of(new ObjectStoreStats.Rejection(ObjectKeys.probeBeside(key), message));
         } else if (access == Access.READ) {
             errors.increment();
             readFailure = message;
-        } else if (!isRefused || access != Access.OPTIONAL) {
+        } else if (!isRejected || access != Access.OPTIONAL) {
             errors.increment();
             otherFailure = message;
         }
@@ -60,6 +60,6 @@ final class StoreCounters {
                 bytesWritten.sum(),
                 reads.isEmpty() ? otherFailure : reads,
                 /* readsFail= */ !reads.isEmpty(),
-                refusedDeletion);
+                rejectedDeletion);
     }
 }

@@ -31,9 +31,9 @@ import java.util.zip.CRC32C;
 
 /**
  * Writes and reads checksummed objects. The methods block, so call them in a task of {@link ObjectStorage}. They throw
- * an {@link ObjectStoreException} that {@linkplain ObjectStoreException#isDamage is damage} if an object is missing,
- * corrupt or unreadable. An object that has {@linkplain ObjectKeys#otherCopy two copies} is written to both, and read
- * from either.
+ * an {@link ObjectStoreException} for which {@link ObjectStoreException#isMissingOrCorrupt} is true if an object is
+ * missing, corrupt or unreadable. An object that has {@linkplain ObjectKeys#otherCopy two copies} is written to both,
+ * and read from either.
  */
 public final class StoredObjects {
     public static final int MANIFEST_VERSION = 2;
@@ -105,7 +105,7 @@ public final class StoredObjects {
         return fromEitherCopy(object.getKey(), key -> {
             byte[] content = get(store, key, 0, (int) object.getSizeBytes() + 1);
             if (content.length != object.getSizeBytes() || checksum(content) != object.getChecksum()) {
-                throw damaged(key);
+                throw corrupt(key);
             }
             return content;
         });
@@ -120,7 +120,7 @@ public final class StoredObjects {
             return read.run(key);
         } catch (ObjectStoreException first) {
             Optional<String> other = ObjectKeys.otherCopy(key);
-            if (!first.isDamage() || other.isEmpty()) {
+            if (!first.isMissingOrCorrupt() || other.isEmpty()) {
                 throw first;
             }
             try {
@@ -145,7 +145,7 @@ public final class StoredObjects {
             try {
                 return call.run(key);
             } catch (ObjectStoreException e) {
-                if (e.isDamage()) {
+                if (e.isMissingOrCorrupt()) {
                     throw e;
                 }
                 var _ = store.head(ObjectKeys.CLUSTERS + "probe");
@@ -162,7 +162,7 @@ public final class StoredObjects {
         requireValid(object, Long.MAX_VALUE);
         OptionalLong size = persistently(store, object.getKey(), store::head);
         if (size.orElseThrow(() -> ObjectStoreException.notFound(object.getKey())) != object.getSizeBytes()) {
-            throw damaged(object.getKey());
+            throw corrupt(object.getKey());
         }
     }
 
@@ -172,9 +172,9 @@ public final class StoredObjects {
         open(store, object).transferTo(OutputStream.nullOutputStream());
     }
 
-    /** Like {@link #verify}, but returns false for a damaged object. */
+    /** Like {@link #verify}, but returns false for a missing or corrupt object. */
     public static boolean isIntact(ObjectStore store, StoredObject object) throws IOException {
-        return damage(store, object, /* reads= */ true).isEmpty();
+        return findCorruption(store, object, /* reads= */ true).isEmpty();
     }
 
     /**
@@ -182,7 +182,8 @@ public final class StoredObjects {
      *
      * @param reads false to check only that it exists with its size
      */
-    public static Optional<String> damage(ObjectStore store, StoredObject object, boolean reads) throws IOException {
+    public static Optional<String> findCorruption(ObjectStore store, StoredObject object, boolean reads)
+            throws IOException {
         try {
             requirePresent(store, object);
             if (reads) {
@@ -190,14 +191,14 @@ public final class StoredObjects {
             }
             return Optional.empty();
         } catch (ObjectStoreException e) {
-            if (!e.isDamage()) {
+            if (!e.isMissingOrCorrupt()) {
                 throw e;
             }
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
-    /** Streams one copy, which needs no closing. The stream fails before its last part if the object is damaged. */
+    /** Streams one copy, which needs no closing. The stream fails before its last part if the object is corrupt. */
     public static InputStream open(ObjectStore store, StoredObject object) {
         return new ObjectStream(store, object);
     }
@@ -246,7 +247,7 @@ public final class StoredObjects {
             byte[] content = get(store, copy, 0, MAX_MANIFEST_BYTES);
             byte[] message = Arrays.copyOf(content, Math.max(0, content.length - Integer.BYTES));
             if (message.length == 0 || ByteBuffer.wrap(content).getInt(message.length) != checksum(message)) {
-                throw damaged(copy);
+                throw corrupt(copy);
             }
             return parse(copy, message, BackupManifest.parser());
         });
@@ -300,7 +301,7 @@ public final class StoredObjects {
         }
     }
 
-    static ObjectStoreException damaged(String key) {
+    static ObjectStoreException corrupt(String key) {
         return new ObjectStoreException(Kind.CORRUPT, "the object " + key + " has a wrong size or checksum");
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * with the leadership, so the counters add only what they have gained here. The queues of redrives have no series.
  */
 public final class QueueMetrics implements MetricSource {
-    /** Polls after which an unanswered sample is replaced. */
+    /** Polls after which a pending sample is replaced. */
     private static final int MAX_SKIPPED_POLLS = 10;
 
     private static final Name OTHER = new Name(Metric.OTHER, Metric.OTHER);

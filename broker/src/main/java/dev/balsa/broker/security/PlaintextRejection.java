@@ -13,7 +13,7 @@ import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers every call of a plaintext gRPC client on a TLS port with {@code TLS_REQUIRED}. The TLS handler would only
+ * Responds to every call of a plaintext gRPC client on a TLS port with {@code TLS_REQUIRED}. The TLS handler would only
  * close the connection, which a client cannot tell from a broker that is down. No call reaches a service.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed channel operation closes the connection.

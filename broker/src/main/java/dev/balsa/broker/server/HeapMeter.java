@@ -14,7 +14,7 @@ import dev.balsa.log.LogDirectory;
 
 /**
  * Connects the {@link HeapBudget} to what is measured rather than acquired: replicated state, which a follower cannot
- * refuse, and the log store. Records their use, and passes their present limits on. Control thread only.
+ * reject, and the log store. Records their use, and passes their present limits on. Control thread only.
  */
 final class HeapMeter {
     /** The parts of the state cache. */

@@ -36,21 +36,21 @@ record BlockIndex(List<Range> ranges) implements RemoteCache.Value {
      */
     record Range(long position, int lengthBytes, long baseOffset, long nextOffset, long maxTimestampMs) {}
 
-    /** Downloads the index object or, if it is damaged, scans the log object. Blocks. */
+    /** Downloads the index object or, if it is corrupt, scans the log object. Blocks. */
     static BlockIndex download(
-            ObjectStore store, StoredObject index, String logKey, RemoteSegment segment, Consumer<String> onDamaged)
+            ObjectStore store, StoredObject index, String logKey, RemoteSegment segment, Consumer<String> onCorrupt)
             throws IOException {
         String indexKey = index.getKey();
         Optional<List<SegmentIndexRow>> rows = Optional.empty();
         try {
             rows = LogDirectories.indexRows(StoredObjects.read(store, index));
         } catch (ObjectStoreException e) {
-            if (!e.isDamage()) {
+            if (!e.isMissingOrCorrupt()) {
                 throw e;
             }
         }
         if (rows.isEmpty()) {
-            onDamaged.accept(indexKey);
+            onCorrupt.accept(indexKey);
             rows = Optional.of(scan(store, logKey, segment.extent()));
             LOG.warn("Scanned a whole segment, because its index object {} is missing or corrupt", indexKey);
         }

@@ -27,7 +27,7 @@ final class RemoteBlock implements RemoteCache.Value {
     private final BlockIndex.Range range;
     private final byte[] bytes;
     private final List<Batch> batches = new ArrayList<>();
-    private String damage = "";
+    private String corruption = "";
 
     private record Batch(EntryHeader header, int at) {
         int end() {
@@ -80,7 +80,7 @@ final class RemoteBlock implements RemoteCache.Value {
         if (intactOffset > offset) {
             throw new ObjectStoreException(
                     ObjectStoreException.Kind.CORRUPT,
-                    "object " + key + " is corrupt before offset " + intactOffset + " (" + damage + ")");
+                    "object " + key + " is corrupt before offset " + intactOffset + " (" + corruption + ")");
         }
         int from = batches.get(first).at();
         int last = first;
@@ -111,7 +111,7 @@ final class RemoteBlock implements RemoteCache.Value {
 
     @Override
     public boolean isIntact() {
-        return damage.isEmpty();
+        return corruption.isEmpty();
     }
 
     private void verify() {
@@ -130,7 +130,7 @@ final class RemoteBlock implements RemoteCache.Value {
                 }
             }
         } catch (CorruptEntryException e) {
-            damage = String.valueOf(e.getMessage());
+            corruption = String.valueOf(e.getMessage());
         }
     }
 
@@ -139,7 +139,7 @@ final class RemoteBlock implements RemoteCache.Value {
             EntryFrame.verifyPayload(batch.header(), buffer, batch.at());
             batches.add(batch);
         } catch (CorruptEntryException e) {
-            damage = String.valueOf(e.getMessage());
+            corruption = String.valueOf(e.getMessage());
         }
     }
 }

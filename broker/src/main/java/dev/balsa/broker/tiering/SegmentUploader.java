@@ -40,7 +40,7 @@ public record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys ke
         return segment;
     }
 
-    /** Reads the objects of a segment, and replaces those that are lost or damaged. */
+    /** Reads the objects of a segment, and replaces those that are missing or corrupt. */
     void requireIntact(RemoteSegment segment) throws IOException {
         StoredObject object = logObject(keys, log, segment);
         if (StoredObjects.isIntact(store, object) && StoredObjects.isIntact(store, indexObject(segment))) {
@@ -49,10 +49,11 @@ public record SegmentUploader(PartitionLog log, ObjectStore store, ObjectKeys ke
         SegmentFiles files = replace(object, segment.extent().nextOffset())
                 .orElseThrow(() -> new ObjectStoreException(
                         ObjectStoreException.Kind.CORRUPT,
-                        "the object " + object.getKey() + " or its index is lost or damaged, and the leader's segment"
+                        "the object " + object.getKey()
+                                + " or its index is missing or corrupt, and the leader's segment"
                                 + " differs from it; the scrub is about to repair it"));
         StoredObjects.write(store, indexObject(segment).getKey(), files.index());
-        LOG.warn("Replaced the lost or damaged object {} or its index from the local segment", object.getKey());
+        LOG.warn("Replaced the missing or corrupt object {} or its index from the local segment", object.getKey());
     }
 
     /** Uploads the segment that ends at this offset unless the object is intact. Empty if it has other bytes. */

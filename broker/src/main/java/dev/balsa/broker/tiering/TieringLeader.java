@@ -114,7 +114,7 @@ final class TieringLeader {
             append.run();
         } else if (nextStep(policies.get().orElse(null)) != null && isIdle) {
             isBusy = true;
-            uploads.awaitTurn(() -> replica.group().execute(this::takeTurn));
+            uploads.awaitPermit(() -> replica.group().execute(this::onPermit));
         }
     }
 
@@ -215,8 +215,8 @@ final class TieringLeader {
         progress = new Progress(plan.lagBytes(), nowNanos - Math.min(waitedNanos, ageNanos), error);
     }
 
-    /** Plans again, since the wait for the turn may have been long. */
-    private void takeTurn() {
+    /** Plans again, since the wait for the permit may have been long. */
+    private void onPermit() {
         CompletableFuture<Runnable> work = CompletableFuture.completedFuture(() -> {});
         try {
             RetentionPolicy policy = isClosed ? null : policies.get().orElse(null);
@@ -230,7 +230,7 @@ final class TieringLeader {
                     .whenComplete(
                             (append, error) -> replica.group().execute(() -> onDone(step, policy, append, error)));
         } finally {
-            var _ = work.whenComplete((_, _) -> uploads.endTurn());
+            var _ = work.whenComplete((_, _) -> uploads.releasePermit());
         }
     }
 
@@ -277,7 +277,7 @@ final class TieringLeader {
     private CompletableFuture<Void> requireAgreement(RemoteSegment segment) {
         return uploads.objects()
                 .requireShared(logObject(segment))
-                .exceptionallyCompose(error -> cause(error) instanceof ObjectStoreException e && e.isDamage()
+                .exceptionallyCompose(error -> cause(error) instanceof ObjectStoreException e && e.isMissingOrCorrupt()
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(error));
     }

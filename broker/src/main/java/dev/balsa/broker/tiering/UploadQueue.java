@@ -12,7 +12,7 @@ import java.util.Queue;
  * so that a backlog cannot starve the other partitions. Thread-safe.
  */
 public final class UploadQueue {
-    private static final int CONCURRENT_TURNS = 2;
+    private static final int PERMITS = 2;
     private static final int SEGMENT_HEAP_BYTES = 100;
 
     private final ObjectStorage objects;
@@ -49,10 +49,10 @@ public final class UploadQueue {
         return objects;
     }
 
-    /** @param start runs on any thread, and must lead to one later call of {@link #endTurn} */
-    void awaitTurn(Runnable start) {
+    /** @param start runs on any thread, and must lead to one later call of {@link #releasePermit} */
+    void awaitPermit(Runnable start) {
         synchronized (this) {
-            if (running == CONCURRENT_TURNS) {
+            if (running == PERMITS) {
                 waiting.add(start);
                 return;
             }
@@ -61,7 +61,7 @@ public final class UploadQueue {
         start.run();
     }
 
-    void endTurn() {
+    void releasePermit() {
         Runnable next;
         synchronized (this) {
             next = waiting.poll();

@@ -120,7 +120,7 @@ class FrontEndTest implements LeaderLookup {
     }
 
     @Test
-    void subscriptionReadsARefusedBatchAgainOnlyOnceItFits() throws FailureException {
+    void subscriptionReadsARejectedBatchAgainOnlyOnceItFits() throws FailureException {
         world.produce(Batches.large(500_000), Acks.QUORUM);
         world.group.commitAll();
         ByteBudget responses = budgets.responses();

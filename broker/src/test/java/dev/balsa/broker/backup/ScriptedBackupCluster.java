@@ -56,7 +56,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The controller's side of backups in virtual time, with one scripted broker that leads everything. */
+/** The controller's side of backups in simulated time, with one scripted broker that leads everything. */
 final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectStorage {
     private static final long TICK_MS = 50;
 

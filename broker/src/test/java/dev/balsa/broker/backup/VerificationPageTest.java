@@ -54,20 +54,20 @@ class VerificationPageTest {
 
     @Test
     void continuesAChecksumAcrossPages() throws Exception {
-        assertEquals(List.of(), damagedKeys());
+        assertEquals(List.of(), corruptKeys());
         assertEquals(9, pages);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {MANIFEST, "contents", "groups", "transactions", "description", "large", "small"})
-    void namesADamagedLongerOrMissingObjectOnce(String key) throws Exception {
+    void namesACorruptLongerOrMissingObjectOnce(String key) throws Exception {
         byte[] intact = store.get(key, 0, LARGE_BYTES);
         store.corrupt(key, 1);
-        assertEquals(List.of(key), damagedKeys());
+        assertEquals(List.of(key), corruptKeys());
         store.put(key, Arrays.copyOf(intact, intact.length + 1));
-        assertEquals(List.of(key), damagedKeys());
+        assertEquals(List.of(key), corruptKeys());
         store.lose(key);
-        assertEquals(List.of(key), damagedKeys());
+        assertEquals(List.of(key), corruptKeys());
     }
 
     @Test
@@ -79,21 +79,21 @@ class VerificationPageTest {
             }
             return MemoryObjectStore.Outcome.SUCCEED;
         });
-        assertThrows(ObjectStoreException.class, this::damagedKeys);
+        assertThrows(ObjectStoreException.class, this::corruptKeys);
     }
 
     @Test
     void namesAnObjectThatAloneCannotBeRead() throws Exception {
         store.setFaults(call ->
                 call.key().equals("small") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
-        assertEquals(List.of("small"), damagedKeys());
+        assertEquals(List.of("small"), corruptKeys());
     }
 
     private StoredObject write(String key, int sizeBytes) throws IOException {
         return StoredObjects.write(store, key, new byte[sizeBytes]);
     }
 
-    private List<String> damagedKeys() throws IOException, FailureException {
+    private List<String> corruptKeys() throws IOException, FailureException {
         List<String> keys = new ArrayList<>();
         String token = "";
         do {

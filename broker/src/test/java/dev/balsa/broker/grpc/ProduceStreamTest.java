@@ -93,7 +93,7 @@ class ProduceStreamTest {
                 List.of("1:0 THROTTLED", "2:0 STREAM_PARTITION_FAILED", "3:0 ok 0", "4:0 ok 1"), client.outcomes());
     }
 
-    /** The broker is overloaded when "b" arrives, and "a", which resumes, still waits for its turn. */
+    /** The broker is overloaded when "b" arrives, and "a", which resumes, still waits to be served. */
     @Test
     void resumeClearsOnlyEarlierFailures() {
         Client client = new Client(false);

@@ -206,7 +206,7 @@ class ObjectStorageTest {
     }
 
     @Test
-    void damageIsDetectedAndOnlyThenOverwritten() throws IOException {
+    void corruptionIsDetectedAndOnlyThenOverwritten() throws IOException {
         byte[] content = new byte[4 << 20];
         StoredObject object = StoredObjects.write(store, "a", content);
         byte[] stored = store.contents("").get("a");

@@ -61,8 +61,8 @@ class FollowerReadTest {
         assertEquals(
                 ErrorReason.NOT_LEADER,
                 follower.read(0).get(ReadOutcome.Failed.class).failure().reason());
-        assertRefused(4);
-        assertRefused(-1);
+        assertRejected(4);
+        assertRejected(-1);
     }
 
     @Test
@@ -85,7 +85,7 @@ class FollowerReadTest {
         follower.group.mayServeReads(false);
         tickAfter(1);
         assertTrue(woken.isDone());
-        assertRefused(0);
+        assertRejected(0);
     }
 
     @Test
@@ -96,7 +96,7 @@ class FollowerReadTest {
         assertFalse(woken.isDone());
         tickAfter(1_000);
         assertTrue(woken.isDone());
-        assertRefused(0);
+        assertRejected(0);
         follower.group.commitAll();
         assertEquals(3, found(0).nextOffset());
     }
@@ -135,7 +135,7 @@ class FollowerReadTest {
     void servesNothingWhileItsSegmentsAreAheadOfItsTransactions() {
         restart(new MemoryPartitionStates(), leader.group.entries());
         follower.group.commitTo(2);
-        assertRefused(0);
+        assertRejected(0);
         follower.group.commitAll();
         assertEquals(2, found(0).batches().size());
     }
@@ -143,7 +143,7 @@ class FollowerReadTest {
     @Test
     void servesNothingWhileItsTransactionsAreAheadOfItsLog() {
         restart(savedState(), leader.group.entries().subList(0, OPEN_INDEX));
-        assertRefused(0);
+        assertRejected(0);
     }
 
     @Test
@@ -214,7 +214,7 @@ class FollowerReadTest {
         return read(follower, offset, ReadPreference.ANY_REPLICA).get(ReadOutcome.Found.class);
     }
 
-    private void assertRefused(long offset) {
+    private void assertRejected(long offset) {
         var failed = read(follower, offset, ReadPreference.ANY_REPLICA).get(ReadOutcome.Failed.class);
         assertEquals(ErrorReason.NOT_LEADER, failed.failure().reason());
     }

@@ -322,7 +322,7 @@ class LogRetentionTest {
 
     /** The Raft host reports nothing about the proposals of a group that it is stopping. */
     @Test
-    void deletionFailsIfReplicaStopsInTheSameTurn() {
+    void deletionFailsIfReplicaStopsInTheSameIteration() {
         fixture.group.leadReady(1);
         append(6);
         Deletion deletion = new Deletion(new ResultCaptor<>(), new ResultCaptor<>());

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs transactions against one replica while registrations and markers are delayed, reordered and duplicated, leaders
- * change, and the replica restarts. The coordinator's decisions judge what {@code read_committed} returns.
+ * change, and the replica restarts. The coordinator's decisions determine what {@code read_committed} returns.
  */
 class TransactionModelTest {
     private static final int PRODUCERS = 3;
@@ -143,7 +143,7 @@ class TransactionModelTest {
         for (FakeRegistrar.Call call : fixture.coordinator.calls) {
             Id id = new Id(call.transaction().producerId(), call.transaction().producerEpoch());
             if (decisions.containsKey(id)) {
-                call.refuse(ErrorReason.TRANSACTION_ABORTED);
+                call.reject(ErrorReason.TRANSACTION_ABORTED);
             } else if (registered.add(id) && random.nextInt(3) == 0) {
                 delayed.add(call::accept);
             } else {

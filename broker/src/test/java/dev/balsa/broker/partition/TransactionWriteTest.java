@@ -71,12 +71,12 @@ class TransactionWriteTest {
     }
 
     @Test
-    void refusedRegistrationFailsTheBatchAndItsPipeline() {
+    void rejectedRegistrationFailsTheBatchAndItsPipeline() {
         fixture.coordinator.responds = false;
         WritePipeline stream = new WritePipeline();
         Produced first = fixture.produce(Batches.transactional(PRODUCER, 0, 0), Acks.QUORUM, stream, false);
         Produced second = fixture.produce(Batches.transactional(PRODUCER, 0, 1), Acks.QUORUM, stream, false);
-        fixture.coordinator.calls.getLast().refuse(ErrorReason.PRODUCER_FENCED);
+        fixture.coordinator.calls.getLast().reject(ErrorReason.PRODUCER_FENCED);
         fixture.group.run();
         assertEquals(ErrorReason.PRODUCER_FENCED, first.failure().reason());
         assertTrue(first.failure().definitelyNotWritten());

@@ -266,7 +266,7 @@ class IndirectEffectsTest {
                     isRedriven ? 0 : 1,
                     require(QueueServiceGrpc.getRedriveQueueMethod(), "group: '" + user + "'")
                             .getRedriven(),
-                    "a denied redrive does not use up the letter");
+                    "a denied redrive does not use up the dead letter");
             return isRedriven;
         }
 

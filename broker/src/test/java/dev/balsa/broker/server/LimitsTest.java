@@ -364,7 +364,7 @@ class LimitsTest {
         var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
                 .deleteTopic(DeleteTopicRequest.newBuilder().setName("t").build());
         TransactionCalls.eventually(() -> limit(Limit.REPLICAS).getUsed() == 0);
-        // The claim of a peer that has not seen the deletion yet.
+        // The announcement of a peer that has not seen the deletion yet.
         broker.leaderships().observe(group, 9, 2);
 
         BrokerCalls.create(brokers, 1, "next", 1, 1);

@@ -82,7 +82,7 @@ class ProducerContinuityTest {
     }
 
     @Test
-    void refusesToWriteToAnotherCluster() throws Exception {
+    void neverWritesToAnotherCluster() throws Exception {
         send(0, "before");
         brokers.stop(1);
         brokers.replaceDisk(1);

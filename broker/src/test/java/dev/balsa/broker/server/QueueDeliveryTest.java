@@ -89,7 +89,7 @@ class QueueDeliveryTest {
 
     /** The simulator rounds up the deadlines between brokers, so it cannot show this. */
     @Test
-    void redriveAcceptsItsLettersAfterItsDeadline() throws Exception {
+    void redriveAcceptsItsDeadLettersAfterItsDeadline() throws Exception {
         createQueue("late");
         cluster.admin().createTopic(new NewTopic("late-dead", 1, 0));
         call(
@@ -112,8 +112,8 @@ class QueueDeliveryTest {
         }
 
         eventually(() -> assertEquals("", call(redrive, "group: 'late'").getNextPageToken()));
-        var letters = call(QueueServiceGrpc.getDescribeQueueMethod(), "group: 'late' topic: 'late-dead'");
-        assertEquals(0, letters.getQueues(0).getCounts().getRedelivered(), "no lock has expired");
+        var deadLetters = call(QueueServiceGrpc.getDescribeQueueMethod(), "group: 'late' topic: 'late-dead'");
+        assertEquals(0, deadLetters.getQueues(0).getCounts().getRedelivered(), "no lock has expired");
     }
 
     private void createQueue(String name) {

@@ -65,9 +65,9 @@ class TopicRecordsTest {
     void topicHoldsBatchesUpToItsOwnLimit() throws Exception {
         BrokerCalls.create(brokers, 1, "large", 1, 3);
         String value = "x".repeat((9 << 20) - 200);
-        PartitionWriteResult refused = eventually(1, "large", value);
-        assertEquals("RECORD_TOO_LARGE", refused.getError().getReason());
-        assertTrue(refused.getError().getMessage().contains("max.message.bytes"), refused::toString);
+        PartitionWriteResult rejected = eventually(1, "large", value);
+        assertEquals("RECORD_TOO_LARGE", rejected.getError().getReason());
+        assertTrue(rejected.getError().getMessage().contains("max.message.bytes"), rejected::toString);
 
         admin.alterTopic("large", Map.of("max.message.bytes", "9MiB"), List.of());
         // Through every broker, so that at least two writes are forwarded.

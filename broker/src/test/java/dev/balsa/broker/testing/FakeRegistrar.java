@@ -23,9 +23,9 @@ public final class FakeRegistrar implements TransactionRegistrar {
             response.complete(numberOf(transaction.producerEpoch()));
         }
 
-        public void refuse(ErrorReason reason) {
+        public void reject(ErrorReason reason) {
             response.completeExceptionally(
-                    Failure.of(reason, "refused by the test").toException());
+                    Failure.of(reason, "rejected by the test").toException());
         }
     }
 
@@ -53,7 +53,7 @@ public final class FakeRegistrar implements TransactionRegistrar {
             long sinceIndex = replica.appliedIndex();
             return register(new TransactionIdentity("test", producerId, epoch), List.of(replica.group()))
                     .handle((number, thrown) -> number == null
-                            ? new Registration.Outcome.Refused(Futures.failure(thrown))
+                            ? new Registration.Outcome.Rejected(Futures.failure(thrown))
                             : new Registration.Outcome.Registered(number, sinceIndex));
         });
     }

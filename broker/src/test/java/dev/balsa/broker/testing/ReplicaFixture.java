@@ -138,7 +138,9 @@ public final class ReplicaFixture {
                 Stream.concat(
                                 Stream.<PartitionFeature>of(
                                         new QueueFeature(
-                                                (_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
+                                                (_, _) -> queues,
+                                                deadLetter -> deadLetters.write(deadLetter),
+                                                queueMemory),
                                         new TieringFeature(
                                                 TestRetention.noUploads(),
                                                 new RemoteCache(

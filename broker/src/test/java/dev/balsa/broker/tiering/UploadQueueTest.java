@@ -13,14 +13,14 @@ class UploadQueueTest {
         UploadQueue queue = TestRetention.noUploads();
         List<String> started = new ArrayList<>();
         for (String partition : List.of("a", "b", "c", "d")) {
-            queue.awaitTurn(() -> started.add(partition));
+            queue.awaitPermit(() -> started.add(partition));
         }
         assertEquals(List.of("a", "b"), started);
 
-        queue.endTurn();
-        queue.awaitTurn(() -> started.add("a"));
-        queue.endTurn();
-        queue.endTurn();
+        queue.releasePermit();
+        queue.awaitPermit(() -> started.add("a"));
+        queue.releasePermit();
+        queue.releasePermit();
         assertEquals(List.of("a", "b", "c", "d", "a"), started);
     }
 }

@@ -9,7 +9,7 @@ public enum Anomaly {
     UNREAD("unread", "a record returned to one consumer is returned to every later consumer"),
     DUPLICATE("duplicate", "an idempotent producer's record is in the log once; with acks=0 at most once"),
     INCONSISTENT_OFFSETS("inconsistent-offsets", "an offset of a partition always identifies the same record"),
-    REFUSED_WRITE_SEEN("refused-write-seen", "a rejected record is never read"),
+    REJECTED_WRITE_SEEN("rejected-write-seen", "a rejected record is never read"),
     INVENTED_RECORD("invented-record", "every record read was previously sent to that partition, byte for byte"),
     WEAK_ACKNOWLEDGEMENT("weak-acknowledgement", "an acknowledgement meets the requested acks level"),
     MISPLACED_APPEND("misplaced-append", "a conditional append gets the offset that it expects"),

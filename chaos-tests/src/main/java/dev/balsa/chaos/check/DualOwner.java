@@ -11,9 +11,9 @@ import java.util.Map;
 final class DualOwner implements Checker {
     private final RollbackPeriods rollbacks;
     private final Findings findings = new Findings(Anomaly.DUAL_OWNER);
-    private final Map<Claim, Owner> owners = new HashMap<>();
+    private final Map<Assignment, Owner> owners = new HashMap<>();
 
-    private record Claim(String group, long generation, String partition) {}
+    private record Assignment(String group, long generation, String partition) {}
 
     private record Owner(String member, long line) {}
 
@@ -28,8 +28,8 @@ final class DualOwner implements Checker {
                 && !rollbacks.isDiverged(line.number())) {
             for (String partition : gained.partitions()) {
                 findings.countCheck();
-                Claim claim = new Claim(gained.group(), gained.generation(), partition);
-                Owner owner = owners.putIfAbsent(claim, new Owner(gained.member(), line.number()));
+                Assignment assignment = new Assignment(gained.group(), gained.generation(), partition);
+                Owner owner = owners.putIfAbsent(assignment, new Owner(gained.member(), line.number()));
                 if (owner != null && !owner.member().equals(gained.member())) {
                     findings.add(
                             partition + " belongs to " + owner.member() + " and to " + gained.member()

@@ -76,7 +76,7 @@ public final class HistoryChecker {
                 new Unread(historyIndex),
                 new Duplicate(historyIndex),
                 new InconsistentOffsets(historyIndex),
-                new RefusedWriteSeen(historyIndex),
+                new RejectedWriteSeen(historyIndex),
                 new InventedRecord(historyIndex),
                 new WeakAcknowledgement(),
                 new MisplacedAppend(),

@@ -19,7 +19,7 @@ public final class Coverage {
         SCHEDULED_BACKUPS,
         BACKUPS_DELETED,
         BACKUPS_VERIFIED,
-        OBJECTS_MARKED_DAMAGED,
+        OBJECTS_MARKED_CORRUPT,
         JOBS_FAILED,
         PARTIAL_JOBS,
         TOPIC_RESTORES,
@@ -62,11 +62,11 @@ public final class Coverage {
         CORRUPT_DISKS_REPLACED,
         HALTS_INJECTED,
         REPLICAS_REBUILT,
-        REBUILDS_REFUSED,
+        REBUILDS_REJECTED,
         HUNG_CALLS,
         FULL_STORE_POOLS,
-        OBJECTS_DAMAGED,
-        DAMAGED_OBJECTS_READ
+        OBJECTS_CORRUPTED,
+        CORRUPT_OBJECTS_READ
     }
 
     private final Map<Counter, Long> counts = new HashMap<>();

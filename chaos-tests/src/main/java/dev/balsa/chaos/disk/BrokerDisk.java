@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** A broker's storage: either a dedicated volume that supports power cuts, or a plain directory. Thread-safe. */
 public final class BrokerDisk implements AutoCloseable {
     /**
-     * Broker option for power-cut tests. A simulated cut drops the page cache but not the device's cache. With this
-     * option the journal is written through the page cache, so a missing fsync loses records.
+     * Broker option for power-cut tests. A simulated power cut drops the page cache but not the device's cache. With
+     * this option the journal is written through the page cache, so a missing fsync loses records.
      */
     public static final String BUFFERED_JOURNAL_OPTION = "fault.injection.enable=true";
 

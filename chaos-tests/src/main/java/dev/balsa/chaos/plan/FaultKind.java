@@ -82,10 +82,10 @@ public enum FaultKind {
     /** Calls of the object store fail: without effect, after their effect, or seconds before it. */
     STORE_ERRORS(Scope.SIMULATED, Parameter.PERCENT),
     /** The object store silently truncates new objects and responses, or flips a bit in them. */
-    STORE_DAMAGE(Scope.SIMULATED, Parameter.PERCENT),
+    STORE_CORRUPTION(Scope.SIMULATED, Parameter.PERCENT),
     /** Listings of the object store end early and claim to be complete, as behind many delete markers. */
     STORE_SHORT_LISTINGS(Scope.SIMULATED, Parameter.PERCENT),
-    /** The object store refuses this share of the deletions, as a bucket policy does. */
+    /** The object store rejects this share of the deletions, as a bucket policy does. */
     STORE_DENIED_DELETES(Scope.SIMULATED, Parameter.PERCENT),
     /** Calls of the object store block, for seconds or until the fault ends. A write may still take effect. */
     STORE_HANG(Scope.SIMULATED, Parameter.PERCENT),

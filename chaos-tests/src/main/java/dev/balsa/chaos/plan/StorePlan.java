@@ -27,7 +27,7 @@ public final class StorePlan {
             case 2 -> Fault.of(FaultKind.STORE_ERRORS, random.between(3, 30));
             case 3 -> Fault.of(FaultKind.STORE_SHORT_LISTINGS, random.pick(List.of(50, 100)));
             case 4 -> Fault.of(FaultKind.STORE_DENIED_DELETES, random.pick(List.of(40, 100)));
-            default -> Fault.of(FaultKind.STORE_DAMAGE, random.between(3, 30));
+            default -> Fault.of(FaultKind.STORE_CORRUPTION, random.between(3, 30));
         };
     }
 

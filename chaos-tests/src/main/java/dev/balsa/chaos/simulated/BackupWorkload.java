@@ -55,7 +55,7 @@ final class BackupWorkload implements Workload {
                 .running()
                 .ifPresent(job -> settings.computeIfAbsent(job.getJob().getBackupId(), _ -> new HashSet<>())
                         .add(Settings.of(image)));
-        image.backups().scrub().getDamageList().forEach(damage -> load.onMarkedDamaged(damage.getKey()));
+        image.backups().scrub().getFindingsList().forEach(finding -> load.onMarkedCorrupt(finding.getKey()));
         pruning.onImage(image);
     }
 

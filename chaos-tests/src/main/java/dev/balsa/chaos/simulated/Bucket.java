@@ -32,22 +32,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of a simulated store. Damage changes only what the brokers see: the originals stay intact, for the checks
- * and for the operator. Fails the run as soon as a manifest names an object without an intact original.
+ * The objects of a simulated store. A defect changes only what the brokers see: the originals stay intact, for the
+ * checks and for the operator. Fails the run as soon as a manifest names an object without an intact original.
  */
 final class Bucket {
     /** What the brokers see of an object, until it is written, deleted or {@linkplain #putBack put back}. */
-    sealed interface Damage {
-        record Missing() implements Damage {}
+    sealed interface Defect {
+        record Missing() implements Defect {}
 
         /** HEAD succeeds and GET fails, as in MinIO for an object whose data has rotted. */
-        record Unreadable() implements Damage {}
+        record Unreadable() implements Defect {}
 
-        record Corrupt(ByteString content) implements Damage {}
+        record Corrupt(ByteString content) implements Defect {}
     }
 
     private final MemoryObjectStore objects = new MemoryObjectStore();
-    private final Map<String, Damage> damaged = new TreeMap<>();
+    private final Map<String, Defect> defects = new TreeMap<>();
     private final Coverage coverage;
 
     /** By URL, the buckets that a broker of this one can read backups from. */
@@ -71,7 +71,7 @@ final class Bucket {
     private final Set<String> returnedBackups = new TreeSet<>();
 
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
-    private BiPredicate<String, String> refusedCalls = (_, _) -> false;
+    private BiPredicate<String, String> rejectedCalls = (_, _) -> false;
     private Predicate<String> isOmitted = _ -> false;
     private @Nullable ObjectLocks locks;
     private long writes;
@@ -128,8 +128,8 @@ final class Bucket {
     }
 
     /** Selects, by operation and key, the calls that the bucket's policy denies. */
-    void refuse(BiPredicate<String, String> calls) {
-        refusedCalls = calls;
+    void reject(BiPredicate<String, String> calls) {
+        rejectedCalls = calls;
     }
 
     /** Selects the keys that listings lack. */
@@ -137,8 +137,8 @@ final class Bucket {
         isOmitted = keys;
     }
 
-    boolean refuses(String operation, String key) {
-        return refusedCalls.test(operation, key);
+    boolean rejects(String operation, String key) {
+        return rejectedCalls.test(operation, key);
     }
 
     /** Turns on versioning, and returns the locks, which have no default retention yet. */
@@ -157,42 +157,42 @@ final class Bucket {
         return writes;
     }
 
-    /** Stops verifying new manifests, which may inherit an object whose original a test has damaged. */
+    /** Stops verifying new manifests, which may inherit an object whose original a test has corrupted. */
     void expectCorruption() {
         expectsCorruption = true;
     }
 
-    // ---- damage ----
+    // ---- defects ----
 
-    void damage(String key, Damage damage) {
-        damaged.put(key, damage);
-        if (isManifest(key) && damage instanceof Damage.Missing) {
+    void addDefect(String key, Defect defect) {
+        defects.put(key, defect);
+        if (isManifest(key) && defect instanceof Defect.Missing) {
             hiddenBackups.add(ObjectKeys.backupId(key));
         }
     }
 
-    boolean isDamaged(String key) {
-        return damaged.containsKey(key);
+    boolean hasDefect(String key) {
+        return defects.containsKey(key);
     }
 
     /** Whether the brokers find the object, intact or not. */
     boolean shows(String key) {
-        return original(key) != null && !(damaged.get(key) instanceof Damage.Missing);
+        return original(key) != null && !(defects.get(key) instanceof Defect.Missing);
     }
 
-    /** Whether the object is damaged, and the store has no second copy or intact segment to rebuild it from. */
+    /** Whether the object has a defect, and the store has no second copy or intact segment to rebuild it from. */
     boolean isLost(String key) {
-        return isDamaged(key)
+        return hasDefect(key)
                 && !isManifest(key)
                 && ObjectKeys.otherCopy(key)
                         .or(() -> ObjectKeys.SegmentKey.parse(key).map(ObjectKeys.SegmentKey::logKey))
-                        .map(source -> isDamaged(source) || original(source) == null)
+                        .map(source -> hasDefect(source) || original(source) == null)
                         .orElse(true);
     }
 
     void putBack() {
-        locks().ifPresent(all -> damaged.keySet().forEach(all::onUpload));
-        damaged.clear();
+        locks().ifPresent(all -> defects.keySet().forEach(all::onUpload));
+        defects.clear();
     }
 
     /** Returns the keys that a backup needs; none if it is deleted. */
@@ -225,7 +225,7 @@ final class Bucket {
         if (!Arrays.equals(before, bytes) && !key.contains("/ownership/")) {
             put(key, bytes);
             if (!isMarker(key)) {
-                damage(key, before == null ? new Damage.Missing() : new Damage.Corrupt(ByteString.copyFrom(before)));
+                addDefect(key, before == null ? new Defect.Missing() : new Defect.Corrupt(ByteString.copyFrom(before)));
             }
         }
     }
@@ -233,12 +233,12 @@ final class Bucket {
     // ---- what the brokers see ----
 
     byte[] get(String key, long position, int length) throws IOException {
-        return switch (damaged.get(key)) {
+        return switch (defects.get(key)) {
             case null -> objects.get(key, position, length);
-            case Damage.Missing _ -> throw ObjectStoreException.notFound(key);
-            case Damage.Unreadable _ ->
+            case Defect.Missing _ -> throw ObjectStoreException.notFound(key);
+            case Defect.Unreadable _ ->
                 throw new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, "the simulated store failed");
-            case Damage.Corrupt(ByteString content) ->
+            case Defect.Corrupt(ByteString content) ->
                 content.substring((int) Math.min(position, content.size()), (int)
                                 Math.min(position + length, content.size()))
                         .toByteArray();
@@ -246,9 +246,9 @@ final class Bucket {
     }
 
     OptionalLong head(String key) throws IOException {
-        return switch (damaged.get(key)) {
-            case Damage.Missing _ -> OptionalLong.empty();
-            case Damage.Corrupt(ByteString content) -> OptionalLong.of(content.size());
+        return switch (defects.get(key)) {
+            case Defect.Missing _ -> OptionalLong.empty();
+            case Defect.Corrupt(ByteString content) -> OptionalLong.of(content.size());
             case null, default -> objects.head(key);
         };
     }
@@ -310,7 +310,7 @@ final class Bucket {
     void putUnchecked(String key, byte[] bytes) {
         try {
             objects.put(key, bytes);
-            damaged.remove(key);
+            defects.remove(key);
             writes++;
             locks().ifPresent(all -> all.onUpload(key));
         } catch (IOException e) {
@@ -324,7 +324,7 @@ final class Bucket {
             BackupManifest manifest = StoredObjects.readManifest(objects, key);
             if (!deletedBackups.contains(backupId) && !deleted.contains(key)) {
                 List<StoredObject> named = objectsOf(manifest);
-                boolean isPartial = manifest.getBackup().getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED;
+                boolean isPartial = manifest.getBackup().getCondition() == BackupCondition.BACKUP_CONDITION_CORRUPT;
                 for (StoredObject object : named) {
                     // A rollback can bring back segments whose objects were deleted.
                     if (!deleted.contains(object.getKey())
@@ -336,7 +336,7 @@ final class Bucket {
                         manifest,
                         named.stream()
                                 .map(StoredObject::getKey)
-                                .filter(one -> !isDamaged(one) && !deleted.contains(one))));
+                                .filter(one -> !hasDefect(one) && !deleted.contains(one))));
                 backups.put(backupId, named.stream().map(StoredObject::getKey).collect(Collectors.toSet()));
                 coverage.count(Invariant.BACKUP_OBJECTS);
             }
@@ -363,7 +363,7 @@ final class Bucket {
             throw Invariant.BACKUP_OBJECTS.violation(key + " was deleted, although a backup needs it");
         }
         objects.lose(key);
-        damaged.remove(key);
+        defects.remove(key);
         coverage.count(Coverage.Event.OBJECTS_DELETED);
     }
 

@@ -193,7 +193,7 @@ final class ClassicGroupClient {
         });
     }
 
-    /** Sends a request, and starts the next turn after its response or timeout. */
+    /** Sends a request, and starts the next iteration after its response or timeout. */
     private <T> void call(Call<T> call, long timeoutMs, Consumer<T> onResponse) {
         SimulatedMachine machine = machines.get(broker);
         SimulatedRequest request = new SimulatedRequest();

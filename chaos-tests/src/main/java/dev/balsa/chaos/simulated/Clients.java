@@ -19,7 +19,7 @@ final class Clients {
         this.context = context;
     }
 
-    /** Starts a client that pauses for a time in this range before each turn. Returns its current incarnation. */
+    /** Starts a client that pauses for a time in this range before each iteration. Returns its current incarnation. */
     <C extends RawClient> Supplier<C> start(
             Function<? super SimulatedClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
         Slot<C> slot = new Slot<>(factory, minPauseMs, maxPauseMs);
@@ -47,7 +47,7 @@ final class Clients {
         }
     }
 
-    /** Starts no more turns. Operations in flight run to completion. */
+    /** Starts no more iterations. Operations in flight run to completion. */
     void stop() {
         isStopped = true;
         slots.forEach(slot -> slot.process.stop());

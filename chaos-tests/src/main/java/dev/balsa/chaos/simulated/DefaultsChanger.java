@@ -25,6 +25,6 @@ final class DefaultsChanger extends RawClient {
         if (process.random().chance(0.7)) {
             request.addChangesBuilder().setName("log.retention.ms").setValue("1");
         }
-        call(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> endTurn(), _ -> endTurn());
+        call(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> endIteration(), _ -> endIteration());
     }
 }

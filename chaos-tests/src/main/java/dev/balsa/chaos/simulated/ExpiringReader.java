@@ -14,7 +14,7 @@ import dev.balsa.proto.v1.IsolationLevel;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 
 /**
- * Reads the topic of the {@link ShortExpiryWorkload} with read_committed from its log start in each turn, on any
+ * Reads the topic of the {@link ShortExpiryWorkload} with read_committed from its log start in each iteration, on any
  * replica. At times it deletes records instead.
  */
 final class ExpiringReader extends RawClient {
@@ -61,9 +61,9 @@ final class ExpiringReader extends RawClient {
                         .build(),
                 _ -> {
                     context.coverage().count(Coverage.Event.LOGS_TRIMMED);
-                    endTurn();
+                    endIteration();
                 },
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void scan(long offset, long beganMs) {
@@ -78,7 +78,7 @@ final class ExpiringReader extends RawClient {
                 FetchServiceGrpc.getFetchMethod(),
                 request.build(),
                 response -> onFetched(response.getPartitions(0), offset, beganMs),
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void onFetched(FetchedPartition fetched, long offset, long beganMs) {
@@ -98,7 +98,7 @@ final class ExpiringReader extends RawClient {
         if (nextOffset > offset && (fetched.hasError() || nextOffset < data.getLastStableOffset())) {
             scan(nextOffset, beganMs);
         } else {
-            endTurn();
+            endIteration();
         }
     }
 }

@@ -154,9 +154,9 @@ final class FaultyStore implements ObjectStore {
 
     /** Leaves existing objects to {@link ObjectFaults}, since nothing would put these back. */
     private void write(String key, byte[] bytes) throws IOException {
-        if (bucket.objects().head(key).isEmpty() && strikes(FaultKind.STORE_DAMAGE)) {
-            call("damaged put", key);
-            bucket.putUnchecked(key, damage(bytes));
+        if (bucket.objects().head(key).isEmpty() && strikes(FaultKind.STORE_CORRUPTION)) {
+            call("corrupt put", key);
+            bucket.putUnchecked(key, corrupt(bytes));
         } else {
             change("put", key, target -> target.put(key, bytes));
         }
@@ -168,9 +168,9 @@ final class FaultyStore implements ObjectStore {
         if (isHidden.test(key)) {
             throw ObjectStoreException.notFound(key);
         }
-        bucket.coverage().count(Coverage.Event.DAMAGED_OBJECTS_READ, bucket.isDamaged(key) ? 1 : 0);
+        bucket.coverage().count(Coverage.Event.CORRUPT_OBJECTS_READ, bucket.hasDefect(key) ? 1 : 0);
         byte[] bytes = bucket.get(key, position, length);
-        return strikes(FaultKind.STORE_DAMAGE) ? damage(bytes) : bytes;
+        return strikes(FaultKind.STORE_CORRUPTION) ? corrupt(bytes) : bytes;
     }
 
     @Override
@@ -229,21 +229,21 @@ final class FaultyStore implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         if (strikes(FaultKind.STORE_DENIED_DELETES)) {
-            send("refused delete", key);
-            throw refused();
+            send("rejected delete", key);
+            throw rejected();
         }
         change("delete", key, target -> target.delete(key));
     }
 
-    private byte[] damage(byte[] bytes) {
+    private byte[] corrupt(byte[] bytes) {
         if (bytes.length == 0) {
             return bytes;
         }
         int position = random.nextInt(bytes.length);
-        byte[] damaged = bytes.clone();
-        damaged[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
-        world.trace().record(host, "store", position, "damages byte " + position);
-        return random.chance(0.3) ? Arrays.copyOf(bytes, position) : damaged;
+        byte[] corrupted = bytes.clone();
+        corrupted[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+        world.trace().record(host, "store", position, "corrupts byte " + position);
+        return random.chance(0.3) ? Arrays.copyOf(bytes, position) : corrupted;
     }
 
     private void change(String operation, String key, Consumer<Bucket> change) throws ObjectStoreException {
@@ -296,14 +296,14 @@ final class FaultyStore implements ObjectStore {
         if (faults.contains(Fault.of(FaultKind.STORE_OUTAGE))) {
             bucket.coverage().count(Coverage.Event.STORE_FAULTS);
             throw unavailable();
-        } else if (bucket.refuses(operation, key)) {
-            throw refused();
+        } else if (bucket.rejects(operation, key)) {
+            throw rejected();
         } else if (bucket.fails(operation, key) || strikes(FaultKind.STORE_ERRORS)) {
             throw unavailable();
         }
     }
 
-    private static ObjectStoreException refused() {
+    private static ObjectStoreException rejected() {
         return new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the simulated store denies access");
     }
 

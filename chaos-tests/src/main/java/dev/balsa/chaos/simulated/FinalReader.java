@@ -31,9 +31,9 @@ final class FinalReader extends RawReader {
                     partition,
                     offset -> {
                         end = offset;
-                        endTurn();
+                        endIteration();
                     },
-                    failure -> endTurn());
+                    failure -> endIteration());
             return;
         }
         if (position(partition) < known) {
@@ -44,6 +44,6 @@ final class FinalReader extends RawReader {
             isDrained = true;
             context.history().event(new HistoryEvent.Drained(partition.toString(), known));
         }
-        endTurn();
+        endIteration();
     }
 }

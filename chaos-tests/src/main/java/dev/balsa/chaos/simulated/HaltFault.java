@@ -57,7 +57,7 @@ record HaltFault(
                                     && world.nowMs() >= operatorMs
                                     && waiting.stream().noneMatch(this::hasLeader)) {
                                 // Without a majority, health tells the operator to restart the broker.
-                                world.coverage().count(Coverage.Event.REBUILDS_REFUSED);
+                                world.coverage().count(Coverage.Event.REBUILDS_REJECTED);
                                 supervisor.stop(machine.id(), SimulatedMachine::kill);
                                 supervisor.release(machine.id());
                             }

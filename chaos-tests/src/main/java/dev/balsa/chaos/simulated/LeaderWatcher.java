@@ -27,7 +27,7 @@ final class LeaderWatcher extends RawClient {
     private final Map<String, Integer> transactionCoordinators = new HashMap<>();
     private int controller;
     private int coordinator;
-    private int turn;
+    private int iteration;
 
     LeaderWatcher(ClientProcess process, WorkloadContext context, List<String> transactionalIds) {
         super(process, context);
@@ -56,12 +56,12 @@ final class LeaderWatcher extends RawClient {
 
     @Override
     public void act() {
-        if (turn++ % 2 == 0) {
+        if (iteration++ % 2 == 0) {
             fetchMetadata();
         } else if (transactionalIds.isEmpty()) {
             findCoordinator();
         } else {
-            findTransactionCoordinator(transactionalIds.get(turn / 2 % transactionalIds.size()));
+            findTransactionCoordinator(transactionalIds.get(iteration / 2 % transactionalIds.size()));
         }
     }
 
@@ -76,9 +76,9 @@ final class LeaderWatcher extends RawClient {
                         transactionCoordinators.put(
                                 id, response.getCoordinator().getLeaderId());
                     }
-                    endTurn();
+                    endIteration();
                 },
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private void fetchMetadata() {
@@ -89,9 +89,9 @@ final class LeaderWatcher extends RawClient {
                     onMetadata(response);
                     // A partitioned broker has stale metadata.
                     switchBroker();
-                    endTurn();
+                    endIteration();
                 },
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private void findCoordinator() {
@@ -102,9 +102,9 @@ final class LeaderWatcher extends RawClient {
                     if (response.getCoordinator().getLeaderId() > 0) {
                         coordinator = response.getCoordinator().getLeaderId();
                     }
-                    endTurn();
+                    endIteration();
                 },
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private void onMetadata(GetMetadataResponse response) {

@@ -66,7 +66,7 @@ final class ObjectFaults {
                 // Only an operator can replace a marker, and its content has no meaning.
                 .filter(key -> seen.add(key) && (kind == FaultKind.OBJECT_HIDING || !Bucket.isMarker(key)))
                 .filter(_ -> random.chance(share))
-                .forEach(key -> damage(bucket, key, kind));
+                .forEach(key -> addDefect(bucket, key, kind));
         for (long ms = 0; ms < planned.durationMs(); ms += INTERVAL_MS) {
             world.queue().in(SimulatedRun.us(ms), strike);
         }
@@ -76,45 +76,45 @@ final class ObjectFaults {
                         kind == FaultKind.OBJECT_HIDING
                                 ? putBack
                                 : () -> {
-                                    damageAnyBackup(bucket, kind);
+                                    addDefectToAnyBackup(bucket, kind);
                                     check.run();
                                 });
     }
 
     /** Leaves the verification something to find, even if the scrub has repaired everything else. */
-    private void damageAnyBackup(Bucket bucket, FaultKind kind) {
+    private void addDefectToAnyBackup(Bucket bucket, FaultKind kind) {
         List<String> keys = SimulatedMachine.newestImage(cluster.machines()).backups().backups().stream()
                 .flatMap(manifest -> bucket.keysOf(manifest.getBackup().getBackupId()).stream())
                 .filter(bucket::shows)
                 .sorted()
                 .toList();
         if (!keys.isEmpty()) {
-            damage(bucket, random.pick(keys), kind);
+            addDefect(bucket, random.pick(keys), kind);
         }
     }
 
-    private void damage(Bucket bucket, String key, FaultKind kind) {
-        Bucket.Damage damage = kind == FaultKind.OBJECT_CORRUPTION
+    private void addDefect(Bucket bucket, String key, FaultKind kind) {
+        Bucket.Defect defect = kind == FaultKind.OBJECT_CORRUPTION
                 ? corruption(Objects.requireNonNull(bucket.original(key)))
-                : new Bucket.Damage.Missing();
-        bucket.damage(key, damage);
-        world.coverage().count(Coverage.Event.OBJECTS_DAMAGED);
+                : new Bucket.Defect.Missing();
+        bucket.addDefect(key, defect);
+        world.coverage().count(Coverage.Event.OBJECTS_CORRUPTED);
         world.trace()
                 .record(
                         Trace.NO_NODE,
                         "store",
                         key.hashCode(),
-                        damage.getClass().getSimpleName() + " " + key);
+                        defect.getClass().getSimpleName() + " " + key);
     }
 
-    private Bucket.Damage corruption(byte[] intact) {
+    private Bucket.Defect corruption(byte[] intact) {
         if (intact.length == 0 || random.chance(0.25)) {
-            return new Bucket.Damage.Unreadable();
+            return new Bucket.Defect.Unreadable();
         }
         int position = random.nextInt(intact.length);
         byte[] flipped = intact.clone();
         flipped[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
-        return new Bucket.Damage.Corrupt(
+        return new Bucket.Defect.Corrupt(
                 random.chance(0.3) ? ByteString.copyFrom(intact, 0, position) : ByteString.copyFrom(flipped));
     }
 }

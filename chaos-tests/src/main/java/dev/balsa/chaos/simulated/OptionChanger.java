@@ -9,7 +9,7 @@ import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.function.IntFunction;
 
-/** Replaces the options of a topic of the {@link RetentionWorkload} in each turn, without retries. */
+/** Replaces the options of a topic of the {@link RetentionWorkload} in each iteration, without retries. */
 final class OptionChanger extends RawClient {
     private final RetentionOracle oracle;
     private final IntFunction<RetentionOptions> options;
@@ -40,11 +40,11 @@ final class OptionChanger extends RawClient {
                 _ -> {
                     oracle.onChangeAcknowledged(next.version());
                     context.history().succeeded(process.number(), operation, change, new Response.Done());
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     context.history().unknown(process.number(), operation, change, failure.reason());
-                    endTurn();
+                    endIteration();
                 });
     }
 }

@@ -13,15 +13,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Checks that the schedule never deletes the last backup that can be restored. Only damage counts that is older than
- * the expiry of the deleted backup, since later damage may have followed the cluster's check.
+ * Checks that the schedule never deletes the last backup that can be restored. Corruption counts only if it is older
+ * than the expiry of the deleted backup, since later corruption may have followed the cluster's check.
  */
 final class PruningOracle {
     private final Bucket bucket;
     private final Predicate<String> isDeletedByOperator;
 
-    /** By the id of a backup, those that were damaged when it was completed. */
-    private final Map<String, Set<String>> damagedAtCompletion = new HashMap<>();
+    /** By the id of a backup, those that were corrupt when it was completed. */
+    private final Map<String, Set<String>> corruptAtCompletion = new HashMap<>();
 
     private MetadataImage last = MetadataImage.EMPTY;
 
@@ -38,7 +38,7 @@ final class PruningOracle {
         List<String> scheduled = ids(last, Backup::getScheduled);
         List<String> after = ids(image, _ -> true);
         last = image;
-        after.forEach(id -> damagedAtCompletion.computeIfAbsent(
+        after.forEach(id -> corruptAtCompletion.computeIfAbsent(
                 id, _ -> after.stream().filter(this::hasLoss).collect(Collectors.toSet())));
         List<String> deleted =
                 before.stream().filter(image.backups().deleted()::contains).toList();
@@ -47,13 +47,13 @@ final class PruningOracle {
         }
         for (String id : deleted) {
             int expiredBy = scheduled.indexOf(id) - BackupOperator.KEEP;
-            Set<String> damaged =
-                    expiredBy < 0 ? Set.of() : damagedAtCompletion.getOrDefault(scheduled.get(expiredBy), Set.of());
+            Set<String> corrupt =
+                    expiredBy < 0 ? Set.of() : corruptAtCompletion.getOrDefault(scheduled.get(expiredBy), Set.of());
             bucket.coverage().count(Invariant.SCRUB);
             if (!bucket.keysOf(id).isEmpty()
                     && !hasLoss(id)
-                    && after.stream().allMatch(other -> damaged.contains(other) && hasLoss(other))) {
-                throw Invariant.SCRUB.violation("The schedule deleted " + id + ", although " + after + " are damaged");
+                    && after.stream().allMatch(other -> corrupt.contains(other) && hasLoss(other))) {
+                throw Invariant.SCRUB.violation("The schedule deleted " + id + ", although " + after + " are corrupt");
             }
         }
     }

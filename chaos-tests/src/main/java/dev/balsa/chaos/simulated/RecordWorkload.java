@@ -75,7 +75,7 @@ final class RecordWorkload implements Workload {
                     use.name(),
                     process -> {
                         if (use.features().contains(Feature.MOVES)) {
-                            process.skipTurnsWhile(() -> suspendsMoves.getAsBoolean());
+                            process.skipIterationsWhile(() -> suspendsMoves.getAsBoolean());
                         }
                         return factory.apply(process);
                     },

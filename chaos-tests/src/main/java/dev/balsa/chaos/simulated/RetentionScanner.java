@@ -12,7 +12,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Reads a topic of the {@link RetentionWorkload} from its log start to its end in each turn, for the oracle to check.
+ * Reads a topic of the {@link RetentionWorkload} from its log start to its end in each iteration, for the oracle to
+ * check.
  */
 final class RetentionScanner extends RawClient {
     private final RetentionOracle oracle;
@@ -45,7 +46,7 @@ final class RetentionScanner extends RawClient {
                 FetchServiceGrpc.getFetchMethod(),
                 request.build(),
                 response -> onFetched(response.getPartitions(0), offset, beganMs),
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void onFetched(FetchedPartition fetched, long offset, long beganMs) {
@@ -55,7 +56,7 @@ final class RetentionScanner extends RawClient {
                 scan(startOffset, beganMs);
             } else {
                 switchBroker();
-                endTurn();
+                endIteration();
             }
             return;
         }
@@ -74,7 +75,7 @@ final class RetentionScanner extends RawClient {
         if (data.getNextOffset() >= oracle.endOffset()) {
             lastCompleteScanMs = beganMs;
         }
-        endTurn();
+        endIteration();
     }
 
     private void onLogStart(long offset) {

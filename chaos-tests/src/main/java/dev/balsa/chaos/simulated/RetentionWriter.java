@@ -44,7 +44,7 @@ final class RetentionWriter extends RawClient {
             if (failure.isDefinite()) {
                 oracle.onWriteRejected(write);
             }
-            endTurn();
+            endIteration();
         };
         call(
                 ProduceServiceGrpc.getProduceMethod(),
@@ -57,7 +57,7 @@ final class RetentionWriter extends RawClient {
                     PartitionWriteResult result = response.getResults(0);
                     if (result.hasAppended()) {
                         oracle.onWriteAcknowledged(write, result.getAppended().getBaseOffset());
-                        endTurn();
+                        endIteration();
                     } else {
                         switchBroker();
                         failed.accept(FailedCall.of(result.getError()));

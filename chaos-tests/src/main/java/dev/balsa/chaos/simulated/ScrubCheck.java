@@ -6,7 +6,7 @@ import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.proto.internal.v1.ObjectDamage;
+import dev.balsa.proto.internal.v1.ObjectCorruption;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Judges the cluster's response to damaged objects, once no more are added. A verification must name them, one scrub
+ * Checks the cluster's response to corrupt objects, once no more are added. A verification must name them, one scrub
  * must find them all, those with an intact copy must be repaired, and health must report the others.
  */
 final class ScrubCheck {
@@ -50,7 +50,7 @@ final class ScrubCheck {
     /** The ids of the backups and the keys of the segments that the scrub has to cover. */
     private final Set<String> covered = new HashSet<>();
 
-    /** The damaged segments that the scrub has neither repaired nor reported. */
+    /** The corrupt segments that the scrub has neither repaired nor reported. */
     private final Set<String> overlooked = new HashSet<>();
 
     private String obstacle = "";
@@ -96,9 +96,9 @@ final class ScrubCheck {
         return manifest.getBackup().getBackupId();
     }
 
-    private List<String> damagedObjects(String backupId) {
+    private List<String> corruptObjects(String backupId) {
         return bucket.keysOf(backupId).stream()
-                .filter(bucket::isDamaged)
+                .filter(bucket::hasDefect)
                 .sorted()
                 .toList();
     }
@@ -106,15 +106,15 @@ final class ScrubCheck {
     // ---- the verification ----
 
     private void verifyAnyBackup() {
-        List<String> damaged = state().backups().stream()
+        List<String> corrupt = state().backups().stream()
                 .map(ScrubCheck::id)
-                .filter(id -> !damagedObjects(id).isEmpty())
+                .filter(id -> !corruptObjects(id).isEmpty())
                 .toList();
-        if (damaged.isEmpty()) {
+        if (corrupt.isEmpty()) {
             endStep();
         } else {
             named.clear();
-            verify(random.pick(damaged), "");
+            verify(random.pick(corrupt), "");
         }
     }
 
@@ -139,9 +139,9 @@ final class ScrubCheck {
     }
 
     private void checkVerification(String backupId) {
-        List<String> damaged = damagedObjects(backupId);
-        cluster.world().coverage().count(Invariant.VERIFICATION, damaged.size());
-        boolean namesAll = damaged.stream()
+        List<String> corrupt = corruptObjects(backupId);
+        cluster.world().coverage().count(Invariant.VERIFICATION, corrupt.size());
+        boolean namesAll = corrupt.stream()
                 .allMatch(key -> named.containsKey(key)
                         || named.containsKey(ObjectKeys.otherCopy(key).orElse(key)));
         boolean isCutShort = named.values().stream()
@@ -149,7 +149,7 @@ final class ScrubCheck {
                         && LISTS.matcher(problem.getKey()).matches());
         if (!namesAll && !isCutShort) {
             throw Invariant.VERIFICATION.violation("The verification of " + backupId + " names " + named.keySet()
-                    + ", but these are damaged: " + damaged);
+                    + ", but these are corrupt: " + corrupt);
         }
     }
 
@@ -179,17 +179,17 @@ final class ScrubCheck {
 
     private void checkFindings(BackupState state) {
         Predicate<String> isReported = key -> state.scrub().hasOverflow()
-                || state.scrub().getDamageList().stream().anyMatch(damage -> covers(damage, key));
-        covered.stream().filter(bucket::isDamaged).filter(isReported.negate()).forEach(overlooked::add);
+                || state.scrub().getFindingsList().stream().anyMatch(finding -> covers(finding, key));
+        covered.stream().filter(bucket::hasDefect).filter(isReported.negate()).forEach(overlooked::add);
         for (BackupManifest manifest : state.backups()) {
-            if (covered.contains(id(manifest)) && !state.isDamaged(manifest)) {
-                for (String key : damagedObjects(id(manifest))) {
+            if (covered.contains(id(manifest)) && !state.isCorrupt(manifest)) {
+                for (String key : corruptObjects(id(manifest))) {
                     // The scrub can also rebuild a chunk from other objects, and then fail to upload it.
                     boolean isChunk = ObjectKeys.otherCopy(key).isEmpty()
                             && ObjectKeys.SegmentKey.parse(key).isEmpty();
                     if (!isReported.test(key) || (bucket.isLost(key) && !isChunk)) {
                         throw Invariant.SCRUB.violation(
-                                "After a scrub, backup " + id(manifest) + " is intact although " + key + " is damaged");
+                                "After a scrub, backup " + id(manifest) + " is intact although " + key + " is corrupt");
                     }
                 }
             }
@@ -197,12 +197,12 @@ final class ScrubCheck {
     }
 
     /** With many findings, the scrub joins the missing segments of adjacent offsets under the first one's key. */
-    private static boolean covers(ObjectDamage damage, String key) {
-        return damage.getKey().equals(key)
+    private static boolean covers(ObjectCorruption finding, String key) {
+        return finding.getKey().equals(key)
                 || ObjectKeys.SegmentKey.parse(key)
-                        .filter(segment -> ObjectKeys.partitionOf(key).equals(ObjectKeys.partitionOf(damage.getKey()))
-                                && damage.getStartOffset() <= segment.baseOffset()
-                                && segment.nextOffset() <= damage.getEndOffset())
+                        .filter(segment -> ObjectKeys.partitionOf(key).equals(ObjectKeys.partitionOf(finding.getKey()))
+                                && finding.getStartOffset() <= segment.baseOffset()
+                                && segment.nextOffset() <= finding.getEndOffset())
                         .isPresent();
     }
 
@@ -217,7 +217,7 @@ final class ScrubCheck {
                                     .map(segment -> obstacle(segment, health)),
                             state.backups().stream()
                                     .filter(manifest -> covered.contains(id(manifest)))
-                                    .map(manifest -> obstacle(id(manifest), state.isDamaged(manifest), health)))
+                                    .map(manifest -> obstacle(id(manifest), state.isCorrupt(manifest), health)))
                     .filter(found -> !found.isEmpty())
                     .findFirst()
                     .orElse("");
@@ -233,7 +233,7 @@ final class ScrubCheck {
     }
 
     private String obstacle(SegmentObject segment, GetClusterResponse health) {
-        if (!bucket.isDamaged(segment.logKey())) {
+        if (!bucket.hasDefect(segment.logKey())) {
             return isRepairable(segment.indexKey()) ? segment.indexKey() + " has not been rebuilt" : "";
         } else if (overlooked.contains(segment.logKey())) {
             return "a scrub has overlooked " + segment.logKey();
@@ -253,28 +253,28 @@ final class ScrubCheck {
                 : problem.getMessage().startsWith("more tiered records were lost");
     }
 
-    private String obstacle(String backupId, boolean isDamaged, GetClusterResponse health) {
-        if (isDamaged
+    private String obstacle(String backupId, boolean isCorrupt, GetClusterResponse health) {
+        if (isCorrupt
                 && health.getWarningsList().stream()
-                        .noneMatch(one -> one.getKind().equals("BACKUP_DAMAGED"))) {
-            return "health does not report the damage of backup " + backupId;
+                        .noneMatch(one -> one.getKind().equals("BACKUP_CORRUPT"))) {
+            return "health does not report the corruption of backup " + backupId;
         }
-        List<String> damaged = damagedObjects(backupId);
-        if (damaged.stream().filter(LISTS.asMatchPredicate()).anyMatch(bucket::isLost)) {
+        List<String> corrupt = corruptObjects(backupId);
+        if (corrupt.stream().filter(LISTS.asMatchPredicate()).anyMatch(bucket::isLost)) {
             return "";
         }
         ObjectKeys keys = SimulatedMachine.objectKeys(cluster.machines());
         String manifest = keys.manifest(backupId);
         return Stream.concat(
-                        damaged.stream(),
+                        corrupt.stream(),
                         Stream.of(manifest, ObjectKeys.otherCopy(manifest).orElseThrow()))
-                .filter(key -> isRepairable(key) || (!isDamaged && bucket.isDamaged(key)))
+                .filter(key -> isRepairable(key) || (!isCorrupt && bucket.hasDefect(key)))
                 .findFirst()
                 .map(key -> key + " of backup " + backupId + " has not been repaired from its intact copy")
                 .orElse("");
     }
 
     private boolean isRepairable(String key) {
-        return bucket.isDamaged(key) && !bucket.isLost(key);
+        return bucket.hasDefect(key) && !bucket.isLost(key);
     }
 }

@@ -131,7 +131,7 @@ final class ServiceProbe extends RawClient {
         Consumer<String> failed = reason -> {
             hasRetried = true;
             lastFailure = method.getBareMethodName() + " failed with " + reason;
-            endTurn();
+            endIteration();
         };
         call(
                 method,
@@ -141,7 +141,7 @@ final class ServiceProbe extends RawClient {
                     String reason = error.apply(response).getReason();
                     if (reason.isEmpty()) {
                         steps.poll();
-                        endTurn();
+                        endIteration();
                     } else {
                         failed.accept(reason);
                     }

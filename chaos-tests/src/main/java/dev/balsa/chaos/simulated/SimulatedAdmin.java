@@ -151,7 +151,7 @@ final class SimulatedAdmin extends RawClient {
             healthListener.run();
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
-            endTurn();
+            endIteration();
             return;
         }
         if (!waiting.isEmpty() && diverged.isEmpty()) {
@@ -185,7 +185,7 @@ final class SimulatedAdmin extends RawClient {
 
     private void keepWaiting(List<Waiter> waiting, Object cause) {
         waiting.forEach(waiter -> failAfter(waiter.deadlineMs(), "the cluster did not become healthy", cause));
-        endTurn();
+        endIteration();
     }
 
     private long deadlineMs() {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** A simulated gRPC channel. Connects on the first call, and reconnects on the next call after a disconnect. */
 final class SimulatedChannel extends ManagedChannel {
     /** The call timeout in simulated time. If unset, a call can last as long as its connection. */
-    static final CallOptions.Key<Long> TIMEOUT_MS = CallOptions.Key.create("virtual-timeout-ms");
+    static final CallOptions.Key<Long> TIMEOUT_MS = CallOptions.Key.create("simulated-timeout-ms");
 
     private static final long CONNECT_RETRY_US = 300_000;
 

@@ -23,8 +23,8 @@ final class SimulatedClientProcess implements ClientProcess {
     private final SimulatedProcess process;
     private final Randomness random;
     private final List<SimulatedChannel> channels = new ArrayList<>();
-    private Runnable scheduleTurn = () -> {};
-    private BooleanSupplier skipsTurn = () -> false;
+    private Runnable scheduleIteration = () -> {};
+    private BooleanSupplier skipsIteration = () -> false;
     private boolean isStopping;
 
     SimulatedClientProcess(SimulatedClientContext context, int number) {
@@ -37,31 +37,31 @@ final class SimulatedClientProcess implements ClientProcess {
         }
     }
 
-    /** Runs the client's turns, each after a pause, until {@link #stop} or {@link #crash}. */
+    /** Runs the client's iterations, each after a pause, until {@link #stop} or {@link #crash}. */
     void start(RawClient client, LongSupplier pauseMs) {
-        scheduleTurn = () -> schedule(pauseMs.getAsLong(), () -> {
+        scheduleIteration = () -> schedule(pauseMs.getAsLong(), () -> {
             if (isStopping) {
                 return;
             }
-            if (skipsTurn.getAsBoolean()) {
-                scheduleTurn.run();
+            if (skipsIteration.getAsBoolean()) {
+                scheduleIteration.run();
             } else {
                 client.act();
             }
         });
-        scheduleTurn.run();
+        scheduleIteration.run();
     }
 
-    void skipTurnsWhile(BooleanSupplier condition) {
-        skipsTurn = condition;
+    void skipIterationsWhile(BooleanSupplier condition) {
+        skipsIteration = condition;
     }
 
-    /** Starts no more turns. */
+    /** Starts no more iterations. */
     void stop() {
         isStopping = true;
     }
 
-    /** Terminates the process, even during a turn. */
+    /** Terminates the process, even during an iteration. */
     void crash() {
         process.die();
         context.network().onProcessDeath(process);
@@ -108,7 +108,7 @@ final class SimulatedClientProcess implements ClientProcess {
     }
 
     @Override
-    public void onTurnEnded() {
-        scheduleTurn.run();
+    public void onIterationEnded() {
+        scheduleIteration.run();
     }
 }

@@ -296,7 +296,7 @@ final class SimulatedInjector {
             case STORE_OUTAGE,
                     STORE_DELAY,
                     STORE_ERRORS,
-                    STORE_DAMAGE,
+                    STORE_CORRUPTION,
                     STORE_SHORT_LISTINGS,
                     STORE_DENIED_DELETES,
                     STORE_HANG ->

@@ -717,7 +717,7 @@ final class SimulatedMachine {
         state = state.crashed(random.chance(0.5) ? Integer.MAX_VALUE : random.between(0, LOST_BATCHES));
     }
 
-    /** Restores power, first applying any pending cut. */
+    /** Restores power, first applying any pending power cut. */
     void powerOn() {
         if (isCutPending) {
             disk.powerOff();

@@ -58,7 +58,8 @@ final class SimulatedNetwork {
     }
 
     /**
-     * Staggers the steps of a backup's cut. Otherwise brokers capture too close together for a commit to fall between.
+     * Staggers the steps of a backup's consistent cut. Otherwise brokers capture too close together for a commit to
+     * fall between.
      */
     long startDelayUs(String method) {
         return method.endsWith("/AdvanceCut") && random.chance(0.5) ? random.between(0, MAX_CUT_SKEW_US) : 0;

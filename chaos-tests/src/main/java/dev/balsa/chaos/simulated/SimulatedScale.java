@@ -112,7 +112,7 @@ public final class SimulatedScale {
         return new TreeMap<>(received);
     }
 
-    /** Kills the last broker and returns the virtual milliseconds until every partition has a leader again. */
+    /** Kills the last broker and returns the simulated milliseconds until every partition has a leader again. */
     public long failOver() {
         machines.getLast().kill();
         return await("all partitions have leaders again", this::haveLeaders);

@@ -19,7 +19,7 @@ final class TieredChurn extends RawClient {
     private static final String TOPIC = TopicChurn.name("tiered", "0");
 
     private final TopicCreator creator;
-    private int turn;
+    private int iteration;
 
     TieredChurn(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -28,7 +28,7 @@ final class TieredChurn extends RawClient {
 
     @Override
     public void act() {
-        switch (turn++ % 7) {
+        switch (iteration++ % 7) {
             case 0 -> creator.act();
             case 6 ->
                 send(
@@ -38,13 +38,15 @@ final class TieredChurn extends RawClient {
                 ProduceRequest.Builder request = ProduceRequest.newBuilder();
                 PartitionWrite.Builder write = request.addWritesBuilder();
                 write.getTargetBuilder().setTopic(TOPIC);
-                write.getRecordsBuilder().addRecordsBuilder().setValue(ByteString.copyFrom(RecordValue.encode(turn)));
+                write.getRecordsBuilder()
+                        .addRecordsBuilder()
+                        .setValue(ByteString.copyFrom(RecordValue.encode(iteration)));
                 send(ProduceServiceGrpc.getProduceMethod(), request.build());
             }
         }
     }
 
     private <Q, S> void send(MethodDescriptor<Q, S> method, Q request) {
-        call(method, request, _ -> endTurn(), _ -> endTurn());
+        call(method, request, _ -> endIteration(), _ -> endIteration());
     }
 }

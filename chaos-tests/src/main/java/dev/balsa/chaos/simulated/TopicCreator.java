@@ -40,11 +40,11 @@ final class TopicCreator extends RawClient {
                 request,
                 response -> {
                     isCreated = true;
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     isCreated |= failure.reason().equals(EXISTS);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

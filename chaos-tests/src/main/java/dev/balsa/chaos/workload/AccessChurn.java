@@ -120,7 +120,7 @@ final class AccessChurn extends TopicClient {
     private <Q, S> void read(
             String register, boolean isKnown, MethodDescriptor<Q, S> method, Q request, ToLongFunction<S> value) {
         if (!isKnown) {
-            endTurn();
+            endIteration();
             return;
         }
         PendingOperation operation = invoke(new Request.Read(user() + register));
@@ -130,11 +130,11 @@ final class AccessChurn extends TopicClient {
                 request,
                 response -> {
                     operation.succeeded(new Response.Value(value.applyAsLong(response)));
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.rejected(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 

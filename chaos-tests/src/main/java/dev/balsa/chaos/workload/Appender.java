@@ -13,7 +13,7 @@ import java.util.Map;
 
 /** Races with others for the end of the first partition, through the client library. */
 final class Appender implements Client {
-    private static final int APPENDS_PER_TURN = 3;
+    private static final int APPENDS_PER_ITERATION = 3;
 
     private final int process;
     private final WorkloadContext context;
@@ -29,7 +29,7 @@ final class Appender implements Client {
     @Override
     public void act() {
         TopicPartition partition = context.partition(0);
-        for (int i = 0; i < APPENDS_PER_TURN; i++) {
+        for (int i = 0; i < APPENDS_PER_ITERATION; i++) {
             long[] values = context.nextValues(1);
             ProducerRecord<byte[], byte[]> record =
                     new ProducerRecord<>(partition.topic(), RecordValue.encode(values[0]));

@@ -40,7 +40,7 @@ final class AtomicWriter extends RawClient {
     @Override
     public void act() {
         if (random.chance(0.2)) {
-            new RawOffsets(this, id).fetchStable(isStable -> endTurn());
+            new RawOffsets(this, id).fetchStable(isStable -> endIteration());
         } else {
             TopicPartition input = random.pick(context.partitions());
             OptionalLong position = context.inputs().next(id, input);
@@ -94,7 +94,7 @@ final class AtomicWriter extends RawClient {
                     }
                     offsets.ifPresent(operation -> operation.succeeded(new Response.Done()));
                     end.succeeded(new Response.Done());
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     sends.forEach(send -> send.unknown(failure));
@@ -104,7 +104,7 @@ final class AtomicWriter extends RawClient {
                     } else {
                         end.failed(failure);
                     }
-                    endTurn();
+                    endIteration();
                 });
     }
 

@@ -17,10 +17,10 @@ import java.util.function.Predicate;
 
 /** What the clients of the backup workload share. Thread-safe. */
 public final class BackupLoad {
-    /** The turns that the {@link #racers} take together at each backup. */
-    private static final int RACING_TURNS = 60;
+    /** The iterations that the {@link #racers} take together at each backup. */
+    private static final int RACING_ITERATIONS = 60;
 
-    private static final double STRAY_TURN_CHANCE = 0.005;
+    private static final double STRAY_ITERATION_CHANCE = 0.005;
 
     /**
      * A topic that is restored and compared with its original.
@@ -45,8 +45,8 @@ public final class BackupLoad {
     private final List<Source> sources = new CopyOnWriteArrayList<>();
     private final Map<String, Long> beganMs = new ConcurrentHashMap<>();
     private final Map<String, Long> listedMs = new ConcurrentHashMap<>();
-    private final Set<String> markedDamaged = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger racingTurns = new AtomicInteger();
+    private final Set<String> markedCorrupt = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger racingIterations = new AtomicInteger();
     private volatile Predicate<String> hasReturned = _ -> false;
 
     /** @param nowMs the clock of {@link ClientProcess#nowMs} */
@@ -109,7 +109,9 @@ public final class BackupLoad {
         return List.copyOf(sources);
     }
 
-    /** Returns clients that commit transactions and offsets back to back during a cut, and rarely otherwise. */
+    /**
+     * Returns clients that commit transactions and offsets back to back during a consistent cut, and rarely otherwise.
+     */
     public List<Function<ClientProcess, RawClient>> racers() {
         String id = main.group() + "-txn-racer";
         return List.of(
@@ -122,24 +124,25 @@ public final class BackupLoad {
         return new RawClient(client.process, main) {
             @Override
             public void act() {
-                if (racingTurns.getAndUpdate(turns -> Math.max(0, turns - 1)) > 0 || random.chance(STRAY_TURN_CHANCE)) {
+                if (racingIterations.getAndUpdate(iterations -> Math.max(0, iterations - 1)) > 0
+                        || random.chance(STRAY_ITERATION_CHANCE)) {
                     client.act();
                 } else {
-                    endTurn();
+                    endIteration();
                 }
             }
         };
     }
 
-    /** Reports an object that the cluster's metadata lists as damaged. Each key counts once. */
-    public void onMarkedDamaged(String key) {
-        if (markedDamaged.add(key)) {
-            coverage.count(Coverage.Event.OBJECTS_MARKED_DAMAGED);
+    /** Reports an object that the cluster's metadata lists as corrupt. Each key counts once. */
+    public void onMarkedCorrupt(String key) {
+        if (markedCorrupt.add(key)) {
+            coverage.count(Coverage.Event.OBJECTS_MARKED_CORRUPT);
         }
     }
 
     void startRace() {
-        racingTurns.set(RACING_TURNS);
+        racingIterations.set(RACING_ITERATIONS);
     }
 
     /** Reports a time at which a backup had not begun. Only the first report counts. */

@@ -75,16 +75,16 @@ public final class BackupOperator extends ScriptedClient {
     private void choose() {
         int choice = random.between(0, 9);
         BackupLoad.Wanted wanted = load.wanted.peek();
-        List<String> damaged = damagedIds();
+        List<String> corrupt = corruptIds();
         if (wanted != null && !wanted.backupId().equals(runningId)) {
             load.wanted.remove();
             restore(wanted.backupId(), wanted.source(), this::next);
         } else if (isFinishing) {
             schedule(0, this::lastRound);
-        } else if (!damaged.isEmpty() && context.rollbacks().hasBegun()) {
-            deleteReturned(damaged.getFirst(), this::next);
+        } else if (!corrupt.isEmpty() && context.rollbacks().hasBegun()) {
+            deleteReturned(corrupt.getFirst(), this::next);
         } else if (hasListingProblems && !listed.isEmpty()) {
-            // The store is damaging responses, which a verification would rarely meet by chance.
+            // The store is corrupting responses, which a verification would rarely meet by chance.
             verify(List.of(listed.getLast()), "", this::next);
         } else if (backups.isEmpty() || choice < 4) {
             create(this::next);
@@ -102,16 +102,16 @@ public final class BackupOperator extends ScriptedClient {
 
     private void lastRound() {
         isLastRound = true;
-        if (context.rollbacks().hasBegun() || !damagedIds().isEmpty()) {
-            scrub(this::deleteDamaged);
+        if (context.rollbacks().hasBegun() || !corruptIds().isEmpty()) {
+            scrub(this::deleteCorrupt);
         } else {
             backUpAndRestore();
         }
     }
 
-    private List<String> damagedIds() {
+    private List<String> corruptIds() {
         return backups.stream()
-                .filter(backup -> backup.getCondition() == BackupCondition.BACKUP_CONDITION_DAMAGED)
+                .filter(backup -> backup.getCondition() == BackupCondition.BACKUP_CONDITION_CORRUPT)
                 .map(Backup::getBackupId)
                 .toList();
     }
@@ -130,17 +130,17 @@ public final class BackupOperator extends ScriptedClient {
                         }));
     }
 
-    /** The store has all its objects again, so only a rollback explains a damaged backup. */
-    private void deleteDamaged() {
+    /** The store has all its objects again, so only a rollback explains a corrupt backup. */
+    private void deleteCorrupt() {
         list(() -> {
-            List<String> damaged = damagedIds();
-            if (damaged.isEmpty()) {
+            List<String> corrupt = corruptIds();
+            if (corrupt.isEmpty()) {
                 backUpAndRestore();
             } else if (context.rollbacks().hasBegun()) {
-                deleteReturned(damaged.getFirst(), this::deleteDamaged);
+                deleteReturned(corrupt.getFirst(), this::deleteCorrupt);
             } else {
-                load.report(damaged.getFirst(), "listing", List.of("is damaged without a fault"));
-                delete(damaged.getFirst(), this::deleteDamaged);
+                load.report(corrupt.getFirst(), "listing", List.of("is corrupt without a fault"));
+                delete(corrupt.getFirst(), this::deleteCorrupt);
             }
         });
     }
@@ -201,7 +201,7 @@ public final class BackupOperator extends ScriptedClient {
         });
     }
 
-    /** Until the last round, the store may damage responses. */
+    /** Until the last round, the store may corrupt responses. */
     private void onProblems(String backupId, String subject, List<ObjectProblem> problems) {
         if (isLastRound) {
             load.report(
@@ -308,7 +308,7 @@ public final class BackupOperator extends ScriptedClient {
                 DeleteTopicRequest.newBuilder().setName(name).build(),
                 _ -> then.run(),
                 on(then, ErrorReason.UNKNOWN_TOPIC));
-        boolean isPartial = random.chance(damagedIds().contains(backupId) ? 0.8 : 0.15);
+        boolean isPartial = random.chance(corruptIds().contains(backupId) ? 0.8 : 0.15);
         Consumer<BackupJob> check = job -> {
             load.coverage.count(Coverage.Event.TOPIC_RESTORES);
             if (job.getTotalLost() > 0 && !isPartial) {
@@ -334,7 +334,7 @@ public final class BackupOperator extends ScriptedClient {
                         .setPartial(isPartial)
                         .build(),
                 response -> await(response.getJob(), check, drop),
-                // The backup may be deleted or damaged, and a compacted topic may be younger than it.
+                // The backup may be deleted or corrupt, and a compacted topic may be younger than it.
                 on(
                         isLastRound ? this::lastRound : then,
                         ErrorReason.BACKUP_NOT_FOUND,

@@ -29,6 +29,6 @@ public interface ClientProcess {
      */
     <Q, S> ClientCall<Q, S> newCall(int broker, MethodDescriptor<Q, S> method, long timeoutMs);
 
-    /** Reports that the client's turn is over. The process decides when the next one starts. */
-    void onTurnEnded();
+    /** Reports that the client's iteration is over. The process decides when the next one starts. */
+    void onIterationEnded();
 }

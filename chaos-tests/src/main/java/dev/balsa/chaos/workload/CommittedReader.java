@@ -10,7 +10,7 @@ final class CommittedReader extends RawClient {
     private static final double QUERY_CHANCE = 0.15;
 
     private final Map<TopicPartition, Long> positions = new HashMap<>();
-    private int turn;
+    private int iteration;
 
     CommittedReader(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -18,9 +18,9 @@ final class CommittedReader extends RawClient {
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn++);
+        TopicPartition partition = context.partition(iteration++);
         if (random.chance(QUERY_CHANCE)) {
-            queryStableOffset(partition, this::endTurn);
+            queryStableOffset(partition, this::endIteration);
             return;
         }
         poll(
@@ -29,7 +29,7 @@ final class CommittedReader extends RawClient {
                 new Request.Poll(null, true, Request.NO_TRANSACTION),
                 nextOffset -> {
                     positions.put(partition, nextOffset);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

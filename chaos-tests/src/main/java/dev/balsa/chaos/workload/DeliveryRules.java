@@ -59,7 +59,7 @@ record DeliveryRules(
             if (attempt.count() < 1 || attempt.count() > deliveryLimit) {
                 wrong.add("delivery count: " + attempt + " is out of range");
             }
-            if (attempt.wasRefusedWhileLocked()) {
+            if (attempt.wasReceiptRejectedWhileLocked()) {
                 wrong.add("lost lock: " + attempt);
             }
             for (QueueAttempt later : attempts.subList(i + 1, attempts.size())) {

@@ -22,7 +22,7 @@ final class DrainedQueue {
     private final QueueSpec queue;
     private final QueueCounts counts;
     private final List<PartitionContents> partitions;
-    private final Map<Position, List<Record>> letters = new TreeMap<>();
+    private final Map<Position, List<Record>> deadLettersBySource = new TreeMap<>();
 
     /** The records of the topic that the queue must have finished. */
     private final Map<Position, Record> records = new TreeMap<>();
@@ -33,11 +33,14 @@ final class DrainedQueue {
         this.queue = queue;
         this.counts = counts;
         this.partitions = partitions;
-        for (Record letter : deadLetters) {
-            if (header(letter, "group").equals(queue.group())) {
+        for (Record deadLetter : deadLetters) {
+            if (header(deadLetter, "group").equals(queue.group())) {
                 var source = new Position(
-                        Integer.parseInt(header(letter, "partition")), Long.parseLong(header(letter, "offset")));
-                letters.computeIfAbsent(source, _ -> new ArrayList<>()).add(letter);
+                        Integer.parseInt(header(deadLetter, "partition")),
+                        Long.parseLong(header(deadLetter, "offset")));
+                deadLettersBySource
+                        .computeIfAbsent(source, _ -> new ArrayList<>())
+                        .add(deadLetter);
             }
         }
         for (int i = 0; i < partitions.size(); i++) {
@@ -56,22 +59,26 @@ final class DrainedQueue {
 
     /** Returns the number of dead-letter records that repeat an earlier one. */
     long repeatedDeadLetters() {
-        return letters.values().stream().mapToLong(copies -> copies.size() - 1).sum();
+        return deadLettersBySource.values().stream()
+                .mapToLong(copies -> copies.size() - 1)
+                .sum();
     }
 
     /**
      * Checks only the records that were written after a rollback. The totals also count earlier ones.
      *
      * @param firstOffsets the offset of the first such record, by partition number
-     * @param firstLetterOffset the offset of the first dead letter that was written after the rollback
+     * @param firstDeadLetterOffset the offset of the first dead letter that was written after the rollback
      */
     List<String> violationsOfNewRecords(
-            List<QueueAttempt> attempts, IntToLongFunction firstOffsets, long firstLetterOffset) {
+            List<QueueAttempt> attempts, IntToLongFunction firstOffsets, long firstDeadLetterOffset) {
         Predicate<Position> isOld = position -> position.offset() < firstOffsets.applyAsLong(position.partition());
         records.keySet().removeIf(isOld);
-        letters.keySet().removeIf(isOld);
-        letters.values().forEach(copies -> copies.removeIf(letter -> letter.getOffset() < firstLetterOffset));
-        letters.values().removeIf(List::isEmpty);
+        deadLettersBySource.keySet().removeIf(isOld);
+        deadLettersBySource
+                .values()
+                .forEach(copies -> copies.removeIf(deadLetter -> deadLetter.getOffset() < firstDeadLetterOffset));
+        deadLettersBySource.values().removeIf(List::isEmpty);
         return wrongRecords(attempts.stream()
                 .filter(attempt -> !isOld.test(attempt.position()))
                 .toList());
@@ -79,7 +86,7 @@ final class DrainedQueue {
 
     private List<String> wrongRecords(List<QueueAttempt> attempts) {
         List<String> wrong = wrongContents(attempts);
-        wrong.addAll(wrongLetters(attempts));
+        wrong.addAll(wrongDeadLetters(attempts));
         if (!queue.deadLetterTopic().isEmpty()) {
             var byRecord = QueueAttempt.byRecord(attempts);
             vanished(attempts).stream()
@@ -96,7 +103,7 @@ final class DrainedQueue {
         Set<Position> vanished = positions(attempts, _ -> true);
         vanished.addAll(records.keySet());
         vanished.removeAll(positions(attempts, QueueAttempt::mayBeAccepted));
-        vanished.removeAll(letters.keySet());
+        vanished.removeAll(deadLettersBySource.keySet());
         return vanished;
     }
 
@@ -115,7 +122,7 @@ final class DrainedQueue {
         boolean hasGaps = queue.readCommitted() || queue.cleanup() == QueueLoad.Cleanup.COMPACTION;
         long discarded = counts.getDropped() + counts.getExpired();
         Set<Position> rejected = positions(attempts, QueueAttempt::isRejected);
-        rejected.removeAll(letters.keySet());
+        rejected.removeAll(deadLettersBySource.keySet());
         expect(
                 wrong,
                 "accepted",
@@ -126,8 +133,10 @@ final class DrainedQueue {
                 wrong,
                 "dead-lettered",
                 counts.getDeadLettered(),
-                letters.keySet().stream().filter(records::containsKey).count(),
-                letters.size());
+                deadLettersBySource.keySet().stream()
+                        .filter(records::containsKey)
+                        .count(),
+                deadLettersBySource.size());
         // With a dead-letter topic, only the records that read_committed no longer returns may be dropped.
         long uncommitted =
                 offsets - records.keySet().stream().filter(this::isCommitted).count();
@@ -150,9 +159,9 @@ final class DrainedQueue {
     }
 
     /** @param attempts all deliveries of a queue whose consumers all set {@code concurrent} */
-    List<String> innocentLetters(List<QueueAttempt> attempts) {
+    List<String> innocentDeadLetters(List<QueueAttempt> attempts) {
         Set<Position> failed = positions(attempts, QueueAttempt::mayHaveFailed);
-        return letters.keySet().stream()
+        return deadLettersBySource.keySet().stream()
                 .filter(position -> !failed.contains(position))
                 .map(position -> "wrong dead letter: " + position + " has had no failure of its own")
                 .toList();
@@ -186,7 +195,7 @@ final class DrainedQueue {
         Set<Position> lost = new TreeSet<>(records.keySet());
         lost.removeIf(position -> !isCommitted(position));
         lost.removeAll(delivered.keySet());
-        lost.removeAll(letters.keySet());
+        lost.removeAll(deadLettersBySource.keySet());
         lost.removeAll(positions(
                 original,
                 before -> before.mayBeAccepted() && before.resultOffset() >= 0 && before.resultOffset() < resultsEnd));
@@ -206,21 +215,22 @@ final class DrainedQueue {
         return wrong;
     }
 
-    private List<String> wrongLetters(List<QueueAttempt> attempts) {
+    private List<String> wrongDeadLetters(List<QueueAttempt> attempts) {
         List<String> wrong = new ArrayList<>();
         for (QueueAttempt attempt : attempts) {
-            for (Record letter : letters.getOrDefault(attempt.position(), List.of())) {
+            for (Record deadLetter : deadLettersBySource.getOrDefault(attempt.position(), List.of())) {
                 boolean lacksCause = attempt.isRejected()
-                        && !header(letter, "message")
+                        && !header(deadLetter, "message")
                                 .contains(attempt.decision().getReason());
-                if (attempt.isAccepted() || lacksCause || !isCopy(letter, attempt.delivery.getRecord())) {
-                    wrong.add("wrong dead letter: the one at offset " + letter.getOffset() + " contradicts " + attempt);
+                if (attempt.isAccepted() || lacksCause || !isCopy(deadLetter, attempt.delivery.getRecord())) {
+                    wrong.add("wrong dead letter: the one at offset " + deadLetter.getOffset() + " contradicts "
+                            + attempt);
                 }
             }
         }
         Set<Position> mayBeRejected =
                 positions(attempts, attempt -> attempt.decision().getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
-        letters.forEach((source, copies) -> {
+        deadLettersBySource.forEach((source, copies) -> {
             // Compaction can remove a record between the two reads of the partition.
             if (records.containsKey(source)
                     && !isCommitted(source)
@@ -270,8 +280,8 @@ final class DrainedQueue {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static String header(Record letter, String name) {
-        return letter.getHeadersList().stream()
+    private static String header(Record deadLetter, String name) {
+        return deadLetter.getHeadersList().stream()
                 .filter(header -> header.getKey().equals(HEADER_PREFIX + name))
                 .map(header -> header.getValue().toStringUtf8())
                 .findFirst()

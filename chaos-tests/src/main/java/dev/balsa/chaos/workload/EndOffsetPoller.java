@@ -6,7 +6,7 @@ import dev.balsa.client.TopicPartition;
 
 /** Polls the end offsets of partitions, which must cover all previously acknowledged records. */
 final class EndOffsetPoller extends RawClient {
-    private int turn;
+    private int iteration;
 
     EndOffsetPoller(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -14,17 +14,17 @@ final class EndOffsetPoller extends RawClient {
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn++);
+        TopicPartition partition = context.partition(iteration++);
         PendingOperation operation = invoke(new Request.End(partition.toString()));
         fetchEndOffset(
                 partition,
                 end -> {
                     operation.succeeded(new Response.EndOffset(end));
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.rejected(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

@@ -52,13 +52,13 @@ public final class FinalCommittedReader extends RawClient {
             new RawOffsets(this, groups.element()).fetchStable(isStable -> {
                 if (isStable) {
                     groups.remove();
-                    endTurn();
+                    endIteration();
                 } else {
                     backOff();
                 }
             });
         } else {
-            endTurn();
+            endIteration();
         }
     }
 
@@ -68,7 +68,7 @@ public final class FinalCommittedReader extends RawClient {
                     partition,
                     offset -> {
                         end = offset;
-                        endTurn();
+                        endIteration();
                     },
                     failure -> backOff());
         } else if (position < end) {
@@ -77,7 +77,7 @@ public final class FinalCommittedReader extends RawClient {
                     queryStableOffset(partition, this::backOff);
                 } else {
                     position = nextOffset;
-                    endTurn();
+                    endIteration();
                 }
             });
         } else {
@@ -85,11 +85,11 @@ public final class FinalCommittedReader extends RawClient {
             partitions.remove();
             end = UNKNOWN;
             position = 0;
-            endTurn();
+            endIteration();
         }
     }
 
     private void backOff() {
-        process.schedule(BACKOFF_MS, this::endTurn);
+        process.schedule(BACKOFF_MS, this::endIteration);
     }
 }

@@ -62,7 +62,7 @@ public final class FinalKeyReader extends KeyReader {
                 .findFirst();
         if (next.isEmpty()) {
             isDone = true;
-            endTurn();
+            endIteration();
             return;
         }
         call(
@@ -113,7 +113,7 @@ public final class FinalKeyReader extends KeyReader {
                 .count();
         if (wrong.isEmpty() ? !awaitsCompaction || liveKeys == all.size() : !isRepeated) {
             report(broker, wrong);
-            endTurn();
+            endIteration();
         } else {
             backOff();
         }
@@ -126,6 +126,6 @@ public final class FinalKeyReader extends KeyReader {
     }
 
     private void backOff() {
-        process.schedule(BACKOFF_MS, this::endTurn);
+        process.schedule(BACKOFF_MS, this::endIteration);
     }
 }

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** Asks a group's coordinator in turn for the owners of its partitions and for its committed offsets. */
 final class GroupInspector extends RawClient {
     private final String group;
-    private int turn;
+    private int iteration;
 
     GroupInspector(ClientProcess process, WorkloadContext context, String group) {
         super(process, context);
@@ -21,15 +21,15 @@ final class GroupInspector extends RawClient {
 
     @Override
     public void act() {
-        boolean describes = turn++ % 2 == 0;
+        boolean describes = iteration++ % 2 == 0;
         PendingOperation operation = invoke(describes ? new Request.Owners(group) : new Request.Committed(group));
         Consumer<Response> done = response -> {
             operation.succeeded(response);
-            endTurn();
+            endIteration();
         };
         Consumer<FailedCall> failed = failure -> {
             operation.rejected(failure);
-            endTurn();
+            endIteration();
         };
         if (describes) {
             call(

@@ -20,7 +20,7 @@ final class Inspector implements Client {
     private final BalsaAdmin admin;
     private final String group;
 
-    private int turn;
+    private int iteration;
 
     Inspector(int process, WorkloadContext context, BalsaAdmin admin, String group) {
         this.process = process;
@@ -31,7 +31,7 @@ final class Inspector implements Client {
 
     @Override
     public void act() {
-        int what = turn++;
+        int what = iteration++;
         switch (what % 3) {
             case 0 -> query(new Request.Owners(group), this::owners);
             case 1 -> query(new Request.Committed(group), this::committed);

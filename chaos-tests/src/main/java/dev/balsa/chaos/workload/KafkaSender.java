@@ -17,7 +17,7 @@ final class KafkaSender implements Client {
     private final List<TopicPartition> partitions;
     private final AckLevel acks;
     private final KafkaProducer<byte[], byte[]> producer;
-    private int turn;
+    private int iteration;
     private boolean hasFailed;
 
     KafkaSender(int process, KafkaClients clients, List<TopicPartition> partitions, AckLevel acks, String compression) {
@@ -30,9 +30,9 @@ final class KafkaSender implements Client {
 
     @Override
     public void act() {
-        TopicPartition partition = partitions.get(turn++ % partitions.size());
+        TopicPartition partition = partitions.get(iteration++ % partitions.size());
         List<KafkaClients.Sending> sends = new ArrayList<>();
-        for (int i = 0; i < (acks == AckLevel.ALL ? 1 + turn % 3 : 1); i++) {
+        for (int i = 0; i < (acks == AckLevel.ALL ? 1 + iteration % 3 : 1); i++) {
             sends.add(clients.send(process, producer, partition, acks, Request.NO_TRANSACTION));
         }
         sends.forEach(sending -> hasFailed |= !sending.await());

@@ -38,11 +38,11 @@ final class KeyScanner extends KeyReader {
                             .event(new HistoryEvent.TombstonesChecked(
                                     topic.partition().toString(), missing));
                     position = data.getNextOffset() < data.getLastStableOffset() ? data.getNextOffset() : 0;
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.rejected(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

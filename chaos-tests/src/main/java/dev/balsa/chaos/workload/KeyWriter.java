@@ -82,11 +82,11 @@ final class KeyWriter extends RawClient {
                 request,
                 response -> {
                     isCreated = true;
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     isCreated = failure.is(ErrorReason.TOPIC_EXISTS);
-                    endTurn();
+                    endIteration();
                 });
     }
 
@@ -94,7 +94,7 @@ final class KeyWriter extends RawClient {
         List<KeyLedger.Write> batch = new ArrayList<>();
         produce(ProduceRequest.newBuilder(), nextWrite(batch), batch, baseOffset -> {
             onAcknowledged(batch, baseOffset);
-            endTurn();
+            endIteration();
         });
     }
 
@@ -116,7 +116,7 @@ final class KeyWriter extends RawClient {
                 TransactionServiceGrpc.getInitTransactionsMethod(),
                 request,
                 response -> continueAs(id, response.getProducerId(), response.getProducerEpoch()),
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private void continueAs(String id, long producerId, int epoch) {
@@ -125,7 +125,7 @@ final class KeyWriter extends RawClient {
                 .setProducerId(producerId)
                 .setProducerEpoch(epoch)
                 .build();
-        endTurn();
+        endIteration();
     }
 
     private void transact(TransactionalProducer current) {
@@ -159,7 +159,7 @@ final class KeyWriter extends RawClient {
                             }
                             continueAs(id, response.getProducerId(), response.getProducerEpoch());
                         },
-                        failure -> endTurn()));
+                        failure -> endIteration()));
     }
 
     private PartitionWrite.Builder nextWrite(List<KeyLedger.Write> batch) {
@@ -182,7 +182,10 @@ final class KeyWriter extends RawClient {
                 .setRecords(records);
     }
 
-    /** Ends the turn on a failure. The history records only that a write happened, since the ledger has the details. */
+    /**
+     * Ends the iteration on a failure. The history records only that a write happened, since the ledger has the
+     * details.
+     */
     private void produce(
             ProduceRequest.Builder request,
             PartitionWrite.Builder write,
@@ -194,7 +197,7 @@ final class KeyWriter extends RawClient {
                 topic.ledger().onRejected(batch);
             }
             operation.failed(failure);
-            endTurn();
+            endIteration();
         };
         call(
                 ProduceServiceGrpc.getProduceMethod(),

@@ -56,7 +56,7 @@ public final class MembershipChurn extends TopicClient {
                 MembershipServiceGrpc.getGetMembershipMethod(),
                 GetMembershipRequest.getDefaultInstance(),
                 response -> next(response.getStatus()),
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void next(MembershipStatus status) {
@@ -71,7 +71,7 @@ public final class MembershipChurn extends TopicClient {
         if (status.getDrainedBrokersCount() > 0 && (isFinishing || random.chance(0.3))) {
             undrain(status.getDrainedBrokers(0));
         } else if (isFinishing) {
-            endTurn();
+            endIteration();
         } else if (controllers.size() > REDUNDANCY) {
             // A function of the list, so that a retry after an unknown outcome does not remove a second controller.
             int id = controllers.get(Math.floorMod(controllers.hashCode(), controllers.size()));

@@ -124,7 +124,7 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
     /** Whether compaction may have removed from this copy a record that the original still has. */
     private boolean mayHaveRemoved(Record record, PartitionContents original) {
         return record.getNullValue()
-                // The restore aborts a transaction that was open at the cut.
+                // The restore aborts a transaction that was open at the consistent cut.
                 || record.getHeadersList().contains(KeyWriter.TRANSACTIONAL)
                 || Stream.of(this, original)
                         .flatMap(log -> log.all.tailMap(record.getOffset(), false).values().stream())

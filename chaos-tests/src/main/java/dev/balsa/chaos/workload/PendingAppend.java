@@ -5,7 +5,7 @@ import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
 
-/** A conditional append in the history. It is also a query for the end offset, which a mismatch answers. */
+/** A conditional append in the history. It is also a query for the end offset, which a mismatch returns. */
 record PendingAppend(PendingOperation send, PendingOperation query) {
     private static final FailedCall NO_MISMATCH = new FailedCall("no mismatch", true);
 

@@ -43,7 +43,7 @@ final class QueueAttempt {
     private volatile Acknowledgement decision = Acknowledgement.getDefaultInstance();
     private volatile long decidedMs = NEVER;
     private volatile long confirmedMs = NEVER;
-    private volatile long refusedMs = NEVER;
+    private volatile long receiptRejectedMs = NEVER;
     private volatile long releasedMs = NEVER;
     private volatile long resultOffset = -1;
     private volatile boolean mayBeStarted;
@@ -126,8 +126,8 @@ final class QueueAttempt {
     }
 
     /** The receipt is stale, and no earlier request can have ended its lock. */
-    void onRefused(long nowMs) {
-        refusedMs = nowMs;
+    void onReceiptRejected(long nowMs) {
+        receiptRejectedMs = nowMs;
     }
 
     Acknowledgement decision() {
@@ -164,11 +164,11 @@ final class QueueAttempt {
     }
 
     boolean mayBeAccepted() {
-        return decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT && refusedMs == NEVER;
+        return decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT && receiptRejectedMs == NEVER;
     }
 
-    boolean wasRefusedWhileLocked() {
-        return refusedMs < lockEndMs();
+    boolean wasReceiptRejectedWhileLocked() {
+        return receiptRejectedMs < lockEndMs();
     }
 
     /** Returns the allowance that a lock needs to have ended by this time, or null if it needs none. */
@@ -195,6 +195,6 @@ final class QueueAttempt {
                 + (decision.hasDelayMs() ? " for " + decision.getDelayMs() + " ms" : "")
                 + (confirmedMs == NEVER ? "" : ", confirmed at " + confirmedMs)
                 + (releasedMs == NEVER ? "" : ", releasable from " + releasedMs)
-                + (refusedMs == NEVER ? "" : ", refused at " + refusedMs) + ")";
+                + (receiptRejectedMs == NEVER ? "" : ", receipt rejected at " + receiptRejectedMs) + ")";
     }
 }

@@ -39,7 +39,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
         if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !load.firstNewOffsets.isEmpty())) {
             List<String> wrong = drained.violations(ledger.attempts());
             if (load.isConcurrent()) {
-                wrong.addAll(drained.innocentLetters(ledger.attempts()));
+                wrong.addAll(drained.innocentDeadLetters(ledger.attempts()));
             }
             return wrong;
         }
@@ -187,8 +187,8 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     client,
                     load.deadLetters.partition(0),
                     Long.MAX_VALUE,
-                    letters -> then.accept(new DrainedQueue(
-                            queue, state.getCounts(), logs, letters.all().values())));
+                    deadLetterLog -> then.accept(new DrainedQueue(
+                            queue, state.getCounts(), logs, deadLetterLog.all().values())));
         }
     }
 }

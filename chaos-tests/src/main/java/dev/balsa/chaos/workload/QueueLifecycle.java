@@ -135,7 +135,7 @@ final class QueueLifecycle {
 
     private void redrive(String token, List<Delivery> first) {
         var request = RedriveQueueRequest.newBuilder().setGroup(queue.group()).setPageToken(token);
-        // Letters whose delivery to the redrive was lost stay locked for LOCK_MS, which outlasts the expectations.
+        // Dead letters whose delivery to the redrive was lost stay locked for LOCK_MS, which outlasts the expectations.
         change(
                 QueueServiceGrpc.getRedriveQueueMethod(),
                 request.build(),

@@ -273,7 +273,7 @@ public final class QueueLoad {
         return factories;
     }
 
-    /** Returns a client that makes the dead-letter topic refuse letters from time to time. */
+    /** Returns a client that makes the dead-letter topic reject dead letters from time to time. */
     RawClient deadLetterBlocker(ClientProcess process) {
         ScriptedClient client = new ScriptedClient(process, deadLetters);
         alternate(client, /* admits= */ true);

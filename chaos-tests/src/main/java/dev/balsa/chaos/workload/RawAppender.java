@@ -34,7 +34,7 @@ final class RawAppender extends RawClient {
         ProducerSequence.Builder known = producer;
         if (known != null) {
             // The first append usually only learns the end offset.
-            new Append(known, () -> new Append(known, this::endTurn).round()).round();
+            new Append(known, () -> new Append(known, this::endIteration).round()).round();
             return;
         }
         call(
@@ -42,9 +42,9 @@ final class RawAppender extends RawClient {
                 InitProducerRequest.getDefaultInstance(),
                 response -> {
                     producer = ProducerSequence.newBuilder().setProducerId(response.getProducerId());
-                    endTurn();
+                    endIteration();
                 },
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private final class Append {
@@ -75,7 +75,7 @@ final class RawAppender extends RawClient {
                 isDone = true;
                 operation.failed(new FailedCall(error, false));
                 nextEpoch();
-                endTurn();
+                endIteration();
                 return;
             }
             for (int i = 0; i < COPIES; i++) {
@@ -98,7 +98,7 @@ final class RawAppender extends RawClient {
                 endOffset = result.getAppended().getLastOffset() + 1;
                 sequence.setBaseSequence(sequence.getBaseSequence() + values.length);
                 operation.succeeded(RawProduce.sent(result.getAppended()));
-                endTurn();
+                endIteration();
             } else if (FailedCall.of(result.getError()).is(ErrorReason.END_OFFSET_MISMATCH)) {
                 isDone = true;
                 endOffset = Long.parseLong(result.getError().getMetadataOrThrow("end_offset"));

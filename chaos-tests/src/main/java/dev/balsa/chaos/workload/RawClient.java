@@ -51,18 +51,18 @@ public abstract class RawClient {
     }
 
     /**
-     * Starts a turn of one operation, or a few related ones. The turn must call {@link #endTurn} once, in bounded time
-     * even if the cluster is down.
+     * Starts an iteration of one operation, or a few related ones. The iteration must call {@link #endIteration} once,
+     * in bounded time even if the cluster is down.
      */
     public abstract void act();
 
-    /** Starts the last turn of a client that shuts down gracefully. */
+    /** Starts the last iteration of a client that shuts down gracefully. */
     public void shutDown() {
-        endTurn();
+        endIteration();
     }
 
-    protected final void endTurn() {
-        process.onTurnEnded();
+    protected final void endIteration() {
+        process.onIterationEnded();
     }
 
     protected long timeoutMs() {

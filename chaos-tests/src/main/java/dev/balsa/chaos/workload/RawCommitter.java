@@ -13,7 +13,7 @@ import dev.balsa.client.TopicPartition;
 final class RawCommitter extends RawClient {
     private int groups;
 
-    private int turn;
+    private int iteration;
 
     RawCommitter(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -22,8 +22,8 @@ final class RawCommitter extends RawClient {
     @Override
     public void act() {
         RawOffsets offsets = new RawOffsets(this, context.group() + "-raw-" + process.number() + "-" + groups);
-        if (turn++ % 2 == 0) {
-            commit(offsets, context.partition(turn / 2));
+        if (iteration++ % 2 == 0) {
+            commit(offsets, context.partition(iteration / 2));
         } else {
             fetch(offsets);
         }
@@ -36,9 +36,9 @@ final class RawCommitter extends RawClient {
                     if (context.coverage().allows(Allowance.LATE_COMMIT, !isOutcomeKnown)) {
                         groups++;
                     }
-                    endTurn();
+                    endIteration();
                 }),
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void fetch(RawOffsets offsets) {
@@ -46,11 +46,11 @@ final class RawCommitter extends RawClient {
         offsets.fetch(
                 committed -> {
                     operation.succeeded(new Response.Offsets(committed));
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.rejected(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

@@ -50,7 +50,7 @@ final class RawMember extends RawClient {
     private long nextStaleCommitMs;
     private long lastHeartbeatMs;
     private long leavesMs;
-    private int turn;
+    private int iteration;
 
     /** @param sessionMs the session timeout, from which the member's other timeouts are derived */
     RawMember(ClientProcess process, WorkloadContext context, String group, int sessionMs) {
@@ -85,7 +85,7 @@ final class RawMember extends RawClient {
 
     @Override
     public void shutDown() {
-        leave("the run is over", this::endTurn);
+        leave("the run is over", this::endIteration);
     }
 
     // ---- membership ---------------------------------------------------------------------------------------------
@@ -260,19 +260,19 @@ final class RawMember extends RawClient {
 
     private void pollAndCommit() {
         if (positions.isEmpty()) {
-            endTurn();
+            endIteration();
             return;
         }
         // Round-robin, so that no partition starves.
-        TopicPartition partition = List.copyOf(positions.keySet()).get(turn++ % positions.size());
+        TopicPartition partition = List.copyOf(positions.keySet()).get(iteration++ % positions.size());
         long offset = positions.getOrDefault(partition, 0L);
         poll(group, partition, offset, nextOffset -> {
             if (nextOffset > offset) {
                 positions.put(partition, nextOffset);
                 sequence++;
-                offsets.commit(member(), attempt(partition), _ -> endTurn());
+                offsets.commit(member(), attempt(partition), _ -> endIteration());
             } else {
-                endTurn();
+                endIteration();
             }
         });
     }

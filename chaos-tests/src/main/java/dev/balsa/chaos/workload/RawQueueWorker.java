@@ -49,11 +49,11 @@ final class RawQueueWorker extends RawQueueConsumer {
                             .toList();
                     attempts.forEach(attempt -> attempt.onWaited(response.getWaitedMs()));
                     onReceived(attempts);
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.unknown(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 
@@ -71,9 +71,9 @@ final class RawQueueWorker extends RawQueueConsumer {
                         report("wrong total: " + state.getCounts().getAccepted() + " records are accepted after "
                                 + accepted + " confirmations");
                     }
-                    endTurn();
+                    endIteration();
                 },
-                _ -> endTurn());
+                _ -> endIteration());
     }
 
     private void onReceived(List<QueueAttempt> attempts) {
@@ -204,12 +204,12 @@ final class RawQueueWorker extends RawQueueConsumer {
                     if (succeeded) {
                         attempt.onConfirmed(process.nowMs());
                     } else if (tries == 1) {
-                        attempt.onRefused(process.nowMs());
+                        attempt.onReceiptRejected(process.nowMs());
                         load.coverage.count(Coverage.Event.STALE_RECEIPTS);
                     }
                 },
-                unanswered -> {
-                    if (tries < MAX_TRIES && (!unanswered.isEmpty() || random.chance(0.05))) {
+                unresolved -> {
+                    if (tries < MAX_TRIES && (!unresolved.isEmpty() || random.chance(0.05))) {
                         process.schedule(random.between(1, 600), () -> acknowledge(attempts, tries + 1));
                     } else if (random.chance(0.05)) {
                         contradict(
@@ -236,13 +236,13 @@ final class RawQueueWorker extends RawQueueConsumer {
     }
 
     /**
-     * @param answered receives each final result, as whether it is a success
+     * @param onResult receives each final result, as whether it is a success
      * @param then receives the attempts without a final result; not called if there is nothing to send
      */
     private void send(
             List<QueueAttempt> attempts,
             AcknowledgeRequest request,
-            BiConsumer<QueueAttempt, Boolean> answered,
+            BiConsumer<QueueAttempt, Boolean> onResult,
             Consumer<List<QueueAttempt>> then) {
         if (attempts.isEmpty()) {
             return;
@@ -254,19 +254,19 @@ final class RawQueueWorker extends RawQueueConsumer {
                 QueueServiceGrpc.getAcknowledgeMethod(),
                 request,
                 response -> {
-                    List<QueueAttempt> unanswered = new ArrayList<>();
+                    List<QueueAttempt> unresolved = new ArrayList<>();
                     for (int i = 0; i < attempts.size(); i++) {
                         AcknowledgeResult result = response.getResults(i);
                         if (FailedCall.of(result.getError()).is(ErrorReason.INVALID_RECEIPT)) {
                             report("lost lock: " + attempts.get(i) + ": "
                                     + result.getError().getMessage());
                         } else if (QueueSpec.isFinal(result)) {
-                            answered.accept(attempts.get(i), !result.hasError());
+                            onResult.accept(attempts.get(i), !result.hasError());
                         } else {
-                            unanswered.add(attempts.get(i));
+                            unresolved.add(attempts.get(i));
                         }
                     }
-                    then.accept(unanswered);
+                    then.accept(unresolved);
                 },
                 _ -> then.accept(attempts));
     }

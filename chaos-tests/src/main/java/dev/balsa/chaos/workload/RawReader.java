@@ -10,7 +10,7 @@ import java.util.Map;
 public class RawReader extends RawClient {
     private final List<TopicPartition> partitions;
     private final Map<TopicPartition, Long> positions = new HashMap<>();
-    private int turn;
+    private int iteration;
 
     public RawReader(ClientProcess process, WorkloadContext context, List<TopicPartition> partitions) {
         super(process, context);
@@ -26,10 +26,10 @@ public class RawReader extends RawClient {
 
     @Override
     public void act() {
-        TopicPartition partition = partitions.get(turn++ % partitions.size());
+        TopicPartition partition = partitions.get(iteration++ % partitions.size());
         poll(null, partition, position(partition), nextOffset -> {
             positions.put(partition, nextOffset);
-            endTurn();
+            endIteration();
         });
     }
 }

@@ -12,7 +12,7 @@ final class RawSender extends RawClient {
 
     private final AckLevel acks;
     private final boolean waitsForPartition;
-    private int turn;
+    private int iteration;
 
     RawSender(ClientProcess process, WorkloadContext context, AckLevel acks) {
         this(process, context, acks, false);
@@ -27,13 +27,13 @@ final class RawSender extends RawClient {
         super(process, context);
         this.waitsForPartition = waitsForPartition;
         this.acks = acks;
-        this.turn = process.number();
+        this.iteration = process.number();
     }
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn);
-        turn += waitsForPartition ? 0 : 1;
+        TopicPartition partition = context.partition(iteration);
+        iteration += waitsForPartition ? 0 : 1;
         long[] values = context.nextValues(random.between(1, MAX_BATCH));
         PendingOperation operation = invoke(new Request.Send(partition.toString(), acks, false, values));
         call(
@@ -42,17 +42,17 @@ final class RawSender extends RawClient {
                 response -> {
                     PartitionWriteResult result = response.getResults(0);
                     if (result.hasAppended()) {
-                        turn += waitsForPartition ? 1 : 0;
+                        iteration += waitsForPartition ? 1 : 0;
                         operation.succeeded(RawProduce.sent(result.getAppended()));
                     } else {
                         switchBroker();
                         operation.failed(FailedCall.of(result.getError()));
                     }
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.failed(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

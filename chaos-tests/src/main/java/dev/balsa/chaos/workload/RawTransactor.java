@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transactional producer that runs one transaction per turn. Besides committing and aborting, it outlasts the
+ * A transactional producer that runs one transaction per iteration. Besides committing and aborting, it outlasts the
  * timeout, continues as a zombie after it was fenced, takes over the ids of other producers, and abandons transactions.
  */
 final class RawTransactor extends RawClient {
@@ -40,11 +40,11 @@ final class RawTransactor extends RawClient {
     public void act() {
         TransactionalProducer producer = next;
         if (producer == null) {
-            init(id, this::run, this::endTurn);
+            init(id, this::run, this::endIteration);
         } else if (random.chance(ABANDON_CHANCE)) {
             abandon();
         } else if (random.chance(HIJACK_CHANCE)) {
-            init(random.pick(victims), this::run, this::endTurn);
+            init(random.pick(victims), this::run, this::endIteration);
         } else {
             run(producer);
         }
@@ -80,9 +80,9 @@ final class RawTransactor extends RawClient {
                 id + "-" + context.values().getAndIncrement(),
                 producer -> {
                     RawTransaction transaction = new RawTransaction(this, calls, producer);
-                    transaction.write(() -> transaction.sendOffsets(id, this::endTurn));
+                    transaction.write(() -> transaction.sendOffsets(id, this::endIteration));
                 },
-                this::endTurn);
+                this::endIteration);
     }
 
     private void run(TransactionalProducer producer) {
@@ -131,16 +131,16 @@ final class RawTransactor extends RawClient {
                 next = following;
             }
             if (random.chance(0.3)) {
-                new RawOffsets(this, transactionalId).fetchStable(isStable -> endTurn());
+                new RawOffsets(this, transactionalId).fetchStable(isStable -> endIteration());
             } else {
-                endTurn();
+                endIteration();
             }
         };
         transaction.end(commit, ended, failure -> {
             if (commit && failure.is(ErrorReason.TRANSACTION_ABORTED)) {
-                transaction.end(false, ended, again -> endTurn());
+                transaction.end(false, ended, again -> endIteration());
             } else {
-                endTurn();
+                endIteration();
             }
         });
     }

@@ -185,7 +185,7 @@ public enum RawWorkload {
         OTHER
     }
 
-    /** @param perSecond maps the run's rate of sends to each client's rate of turns */
+    /** @param perSecond maps the run's rate of sends to each client's rate of iterations */
     record Real(LoadKind kind, Role role, IntUnaryOperator perSecond) {}
 
     /**

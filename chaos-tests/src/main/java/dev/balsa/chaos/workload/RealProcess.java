@@ -23,7 +23,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Hosts a {@link RawClient} that talks to real brokers. The calling thread is its event loop during each turn. */
+/** Hosts a {@link RawClient} that talks to real brokers. The calling thread is its event loop during each iteration. */
 final class RealProcess<C extends RawClient> implements ClientProcess, Client {
     /**
      * By default, a connection attempt during a network partition lasts 20 s, retransmitting after 1, 3, 7 and 15 s.
@@ -31,7 +31,7 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
      */
     private static final int CONNECT_TIMEOUT_MS = 500;
 
-    /** A turn that waits this long has no call in flight and no timer, which is a bug in the client. */
+    /** An iteration that waits this long has no call in flight and no timer, which is a bug in the client. */
     private static final long MAX_IDLE_MS = 120_000;
 
     private record Timer(long dueMs, Runnable task) {}
@@ -44,7 +44,7 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
 
     private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));
     private final C client;
-    private boolean isInTurn;
+    private boolean isInIteration;
 
     RealProcess(int number, Bootstrap bootstrap, Function<ClientProcess, C> factory) {
         this.number = number;
@@ -104,20 +104,20 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
     }
 
     @Override
-    public void onTurnEnded() {
-        isInTurn = false;
+    public void onIterationEnded() {
+        isInIteration = false;
     }
 
     @Override
     public void act() {
-        runTurn(client::act);
+        runIteration(client::act);
     }
 
-    private void runTurn(Runnable start) {
-        isInTurn = true;
+    private void runIteration(Runnable start) {
+        isInIteration = true;
         start.run();
         try {
-            while (isInTurn) {
+            while (isInIteration) {
                 nextEvent().run();
             }
         } catch (InterruptedException e) {
@@ -134,7 +134,7 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
             return callback;
         }
         if (timer == null) {
-            throw new IllegalStateException(client.getClass().getSimpleName() + " did not end its turn");
+            throw new IllegalStateException(client.getClass().getSimpleName() + " did not end its iteration");
         }
         return timers.remove().task();
     }
@@ -148,7 +148,7 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
     @Override
     public void close() {
         try {
-            runTurn(client::shutDown);
+            runIteration(client::shutDown);
         } finally {
             crash();
         }

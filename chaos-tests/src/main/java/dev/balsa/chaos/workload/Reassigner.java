@@ -21,7 +21,7 @@ final class Reassigner implements Client {
     private final int process;
     private final WorkloadContext context;
     private final BalsaAdmin admin;
-    private int turn;
+    private int iteration;
     private int moves;
 
     Reassigner(int process, WorkloadContext context, BalsaAdmin admin) {
@@ -32,18 +32,18 @@ final class Reassigner implements Client {
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn / 2);
+        TopicPartition partition = context.partition(iteration / 2);
         try {
             List<PartitionDescription> partitions =
                     admin.describeTopic(partition.topic()).partitions();
-            if (turn++ % 2 == 0) {
+            if (iteration++ % 2 == 0) {
                 transfer(partition, partitions.get(partition.partition()));
             } else {
                 reassign(partition, partitions.get(partition.partition()));
             }
         } catch (BalsaException e) {
             // The cluster is unavailable, and no change was started.
-            turn++;
+            iteration++;
         }
     }
 
@@ -51,7 +51,7 @@ final class Reassigner implements Client {
         List<Integer> followers =
                 now.replicas().stream().filter(id -> id != now.leader()).toList();
         if (!followers.isEmpty()) {
-            int next = followers.get(turn % followers.size());
+            int next = followers.get(iteration % followers.size());
             change(
                     "leader of " + partition + " to " + next,
                     () -> admin.transferLeadership(partition, OptionalInt.of(next)));

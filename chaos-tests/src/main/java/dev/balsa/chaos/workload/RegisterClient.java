@@ -13,16 +13,16 @@ final class RegisterClient extends TopicClient {
     /** Large enough that no value triggers retention or a segment roll. */
     private static final long BASE = 1_000_000_000_000L;
 
-    private int turn;
+    private int iteration;
 
     RegisterClient(ClientProcess process, WorkloadContext context) {
         super(process, context);
-        this.turn = process.number();
+        this.iteration = process.number();
     }
 
     @Override
     public void act() {
-        int what = turn++;
+        int what = iteration++;
         String option = OPTIONS.get(what / 3 % OPTIONS.size());
         if (what % 3 == 0) {
             write(option);

@@ -41,12 +41,12 @@ final class ReplicaMover extends RawClient {
                 MetadataServiceGrpc.getGetMetadataMethod(),
                 GetMetadataRequest.newBuilder().addTopics(context.topic()).build(),
                 this::change,
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     private void change(GetMetadataResponse metadata) {
         if (metadata.getTopicsCount() == 0 || metadata.getTopics(0).getPartitionsCount() == 0) {
-            endTurn();
+            endIteration();
             return;
         }
         PartitionMetadata now = random.pick(metadata.getTopics(0).getPartitionsList());
@@ -64,7 +64,7 @@ final class ReplicaMover extends RawClient {
                             .setTarget(RawProduce.wire(partition))
                             .addAllReplicas(target)
                             .build(),
-                    now.getReplicasList().containsAll(target) ? this::endTurn : () -> maybeCancel(partition));
+                    now.getReplicasList().containsAll(target) ? this::endIteration : () -> maybeCancel(partition));
         } else {
             int leader = random.pick(now.getReplicasList());
             send(
@@ -74,13 +74,13 @@ final class ReplicaMover extends RawClient {
                             .setTarget(RawProduce.wire(partition))
                             .setToBroker(leader)
                             .build(),
-                    this::endTurn);
+                    this::endIteration);
         }
     }
 
     private void maybeCancel(TopicPartition partition) {
         if (!random.chance(CANCEL_CHANCE)) {
-            endTurn();
+            endIteration();
             return;
         }
         var request = CancelReassignmentRequest.newBuilder()
@@ -92,7 +92,7 @@ final class ReplicaMover extends RawClient {
                         "cancel the move of " + partition,
                         PartitionServiceGrpc.getCancelReassignmentMethod(),
                         request,
-                        this::endTurn));
+                        this::endIteration));
     }
 
     private <Q, S> void send(String what, MethodDescriptor<Q, S> method, Q request, Runnable onSuccess) {
@@ -106,7 +106,7 @@ final class ReplicaMover extends RawClient {
                 },
                 failure -> {
                     operation.failed(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 }

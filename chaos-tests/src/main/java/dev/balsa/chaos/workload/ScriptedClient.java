@@ -6,11 +6,11 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** A client that takes one step per turn, and repeats it until one of its callbacks has set the next. */
+/** A client that takes one step per iteration, and repeats it until one of its callbacks has set the next. */
 public class ScriptedClient extends RawClient {
     private static final long RETRY_MS = 100;
 
-    private Runnable step = this::endTurn;
+    private Runnable step = this::endIteration;
     private Supplier<String> obstacle = () -> "nothing was sent";
 
     public ScriptedClient(ClientProcess process, WorkloadContext context) {
@@ -56,9 +56,9 @@ public class ScriptedClient extends RawClient {
         callback.accept(outcome);
         if (step == taken) {
             obstacle = () -> name.get() + " returned " + outcome;
-            process.schedule(RETRY_MS, this::endTurn);
+            process.schedule(RETRY_MS, this::endIteration);
         } else {
-            endTurn();
+            endIteration();
         }
     }
 
@@ -75,7 +75,7 @@ public class ScriptedClient extends RawClient {
     public final void pause(long ms, Runnable then) {
         step = () -> process.schedule(ms, () -> {
             then.run();
-            endTurn();
+            endIteration();
         });
     }
 

@@ -32,7 +32,7 @@ final class Sender implements Client {
     private final Style style;
 
     private final BalsaProducer<byte[], byte[]> producer;
-    private int turn;
+    private int iteration;
     private long writtenRecords;
     private boolean hasFatalError;
 
@@ -42,12 +42,12 @@ final class Sender implements Client {
         this.style = style;
         this.producer = bootstrap.producer(
                 process, Map.of("acks", style.acks.text(), "enable.idempotence", Boolean.toString(style.isIdempotent)));
-        this.turn = process;
+        this.iteration = process;
     }
 
     @Override
     public void act() {
-        TopicPartition partition = context.partition(turn++);
+        TopicPartition partition = context.partition(iteration++);
         long[] numbers = context.nextValues(style.batch);
         PendingOperation operation = context.invoke(
                 process, new Request.Send(partition.toString(), style.acks, style.isIdempotent, numbers));

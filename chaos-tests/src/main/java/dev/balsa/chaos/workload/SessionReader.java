@@ -38,7 +38,7 @@ public final class SessionReader extends RawClient {
     /** A new session would hide a stalled one, so most sessions last longer than the checker's limit. */
     private static final long MAX_EVICTION_INTERVAL_MS = 30_000;
 
-    /** A read of a damaged object responds with nothing while it downloads, and then with another error. */
+    /** A read of a corrupt object responds with nothing while it downloads, and then with another error. */
     private static final long STORE_RETRY_MS = 1_000;
 
     private static final class Session {
@@ -66,7 +66,7 @@ public final class SessionReader extends RawClient {
     private final Map<TopicPartition, Long> failingUntilMs = new HashMap<>();
 
     private long evictionMs;
-    private int turn;
+    private int iteration;
 
     SessionReader(ClientProcess process, WorkloadContext context, boolean readsFollowers, boolean readCommitted) {
         super(process, context);
@@ -95,9 +95,9 @@ public final class SessionReader extends RawClient {
     @Override
     public void act() {
         do {
-            turn = (turn + 1) % sessions.size();
-        } while (!sources.containsValue(turn));
-        Session session = sessions.get(turn);
+            iteration = (iteration + 1) % sessions.size();
+        } while (!sources.containsValue(iteration));
+        Session session = sessions.get(iteration);
         if (session.epoch > 0 && process.nowMs() >= evictionMs) {
             scheduleEviction();
             sendAndIgnore(session, request(session.id, CLOSE_EPOCH));
@@ -168,7 +168,7 @@ public final class SessionReader extends RawClient {
                         session.epoch = session.id == 0 ? 0 : session.epoch;
                         operation.succeeded(accept(session, response, request.getMaxBytes() > 0));
                     }
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.unknown(failure);
@@ -176,7 +176,7 @@ public final class SessionReader extends RawClient {
                     if (!failure.is(ErrorReason.FETCH_SESSION_NOT_FOUND)) {
                         session.offsets.keySet().forEach(partition -> moveTo(partition, session.broker + 1));
                     }
-                    endTurn();
+                    endIteration();
                 });
     }
 

@@ -149,12 +149,12 @@ final class ShareSessionWorker extends RawQueueConsumer {
                     new ShareFetchApi.Request(
                             queue.group(), member(), epoch, added, List.copyOf(failed), acks(), bounds),
                     result -> end(() -> result.match(this::onResponse, this::onFailure)));
-            boolean isImpatient = random.chance(0.06);
+            boolean timesOutEarly = random.chance(0.06);
             process.schedule(
-                    isImpatient ? random.between(0, 4) : bounds.maxWaitMs() + random.between(100, TIMEOUT_MS),
+                    timesOutEarly ? random.between(0, 4) : bounds.maxWaitMs() + random.between(100, TIMEOUT_MS),
                     () -> end(() -> {
                         onLost();
-                        reconnect(!isImpatient);
+                        reconnect(!timesOutEarly);
                     }));
         }
 
@@ -180,7 +180,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
             if (!isOver) {
                 isOver = true;
                 action.run();
-                endTurn();
+                endIteration();
             }
         }
 
@@ -237,7 +237,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
                 if (failure != null) {
                     held.remove(attempt.position());
                     if (attempts.size() == 1 && failure.reason() == ErrorReason.STALE_RECEIPT) {
-                        attempt.onRefused(process.nowMs());
+                        attempt.onReceiptRejected(process.nowMs());
                     }
                 } else if (attempt.decidedMs() == QueueAttempt.NEVER) {
                     attempt.onRenewed(invokedMs);

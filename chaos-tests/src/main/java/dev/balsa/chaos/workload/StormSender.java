@@ -59,9 +59,9 @@ final class StormSender extends RawClient {
                 response -> {
                     producer = response;
                     epoch = response.getProducerEpoch();
-                    endTurn();
+                    endIteration();
                 },
-                failure -> endTurn());
+                failure -> endIteration());
     }
 
     /** All copies of one batch. */
@@ -113,7 +113,7 @@ final class StormSender extends RawClient {
                 isDone = true;
                 operation.succeeded(RawProduce.sent(result.getAppended()));
                 sequence = ProducerStamp.sequenceAfter(sequence, records);
-                endTurn();
+                endIteration();
             }
         }
 
@@ -129,7 +129,7 @@ final class StormSender extends RawClient {
             operation.failed(new FailedCall(error, isAllDefinite && inFlight == 0));
             epoch++;
             sequence = 0;
-            endTurn();
+            endIteration();
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A producer that pipelines batches for all partitions on produce streams, one stream per turn, with or without
+ * A producer that pipelines batches for all partitions on produce streams, one stream per iteration, with or without
  * forwarding. After an error it resumes the partition. If idempotent, it resends its batches on the same and on later
  * streams. It throws {@link InvariantViolation} if a stream breaks the ordering rules of {@code ProduceStream}.
  */
@@ -42,7 +42,7 @@ public final class StreamSender extends RawClient {
     private record Batch(PendingOperation operation, PartitionWrite write) {}
 
     /** The state of a partition that outlasts a stream. */
-    private static final class Lane {
+    private static final class SendQueue {
         private final TopicPartition partition;
 
         /** Batches without an outcome, in the order of their first attempts. */
@@ -52,7 +52,7 @@ public final class StreamSender extends RawClient {
         private int sequence;
         private int fruitlessStreams;
 
-        Lane(TopicPartition partition) {
+        SendQueue(TopicPartition partition) {
             this.partition = partition;
         }
     }
@@ -61,13 +61,13 @@ public final class StreamSender extends RawClient {
     private record Attempt(long correlationId, int writeIndex, Batch batch, boolean mustFail) {}
 
     private final boolean isIdempotent;
-    private final List<Lane> lanes;
+    private final List<SendQueue> queues;
     private @Nullable InitProducerResponse producer;
 
     public StreamSender(ClientProcess process, WorkloadContext context, boolean isIdempotent) {
         super(process, context);
         this.isIdempotent = isIdempotent;
-        this.lanes = context.partitions().stream().map(Lane::new).toList();
+        this.queues = context.partitions().stream().map(SendQueue::new).toList();
     }
 
     @Override
@@ -78,41 +78,41 @@ public final class StreamSender extends RawClient {
                     InitProducerRequest.getDefaultInstance(),
                     response -> {
                         producer = response;
-                        lanes.forEach(lane -> lane.epoch = response.getProducerEpoch());
-                        endTurn();
+                        queues.forEach(queue -> queue.epoch = response.getProducerEpoch());
+                        endIteration();
                     },
-                    _ -> endTurn());
+                    _ -> endIteration());
         } else {
             new Session().open();
         }
     }
 
-    private Batch newBatch(Lane lane, AckLevel acks) {
+    private Batch newBatch(SendQueue queue, AckLevel acks) {
         long[] values = context.nextValues(random.between(1, 3));
         PartitionWrite.Builder write = producer == null
-                ? RawProduce.write(lane.partition, values)
+                ? RawProduce.write(queue.partition, values)
                 : RawProduce.write(
-                        lane.partition,
-                        new ProducerStamp(producer.getProducerId(), (short) lane.epoch, lane.sequence, false),
+                        queue.partition,
+                        new ProducerStamp(producer.getProducerId(), (short) queue.epoch, queue.sequence, false),
                         values);
-        lane.sequence = ProducerStamp.sequenceAfter(lane.sequence, values.length);
+        queue.sequence = ProducerStamp.sequenceAfter(queue.sequence, values.length);
         Batch batch = new Batch(
-                invoke(new Request.Send(lane.partition.toString(), acks, isIdempotent, values)), write.build());
-        lane.open.add(batch);
+                invoke(new Request.Send(queue.partition.toString(), acks, isIdempotent, values)), write.build());
+        queue.open.add(batch);
         return batch;
     }
 
     /** The state of a partition on one stream. */
     private final class Pipeline {
-        private final Lane lane;
+        private final SendQueue queue;
         private final Deque<Attempt> inFlight = new ArrayDeque<>();
         private boolean hasFailed;
 
         /** Whether a write since the last resume is known not to be in the log, so that no later one may be. */
         private boolean hasGap;
 
-        Pipeline(Lane lane) {
-            this.lane = lane;
+        Pipeline(SendQueue queue) {
+            this.queue = queue;
         }
 
         void addWrite(ProduceStreamRequest.Builder request, AckLevel acks) {
@@ -124,11 +124,11 @@ public final class StreamSender extends RawClient {
                 hasFailed = false;
                 hasGap = false;
             }
-            Batch batch = lane.open.stream()
+            Batch batch = queue.open.stream()
                     .filter(open -> inFlight.stream()
                             .noneMatch(attempt -> attempt.batch().equals(open)))
                     .findFirst()
-                    .orElseGet(() -> newBatch(lane, acks));
+                    .orElseGet(() -> newBatch(queue, acks));
             inFlight.add(new Attempt(request.getCorrelationId(), request.getWritesCount(), batch, hasFailed));
             // A wrong epoch fails one write in the middle of a pipeline.
             int leaderEpoch = random.chance(0.05) ? Integer.MAX_VALUE : 0;
@@ -148,8 +148,8 @@ public final class StreamSender extends RawClient {
                 if (attempt.mustFail() || (hasGap && !result.getAppended().getDuplicate())) {
                     throw violation("accepted request " + correlationId + " after a failed write, without resume");
                 }
-                lane.open.remove(attempt.batch());
-                lane.fruitlessStreams = 0;
+                queue.open.remove(attempt.batch());
+                queue.fruitlessStreams = 0;
                 attempt.batch().operation().succeeded(RawProduce.sent(result.getAppended()));
                 return;
             }
@@ -157,31 +157,31 @@ public final class StreamSender extends RawClient {
             hasFailed = true;
             hasGap |= failure.isDefinite();
             if (!isIdempotent) {
-                lane.open.remove(attempt.batch());
+                queue.open.remove(attempt.batch());
                 attempt.batch().operation().failed(failure);
             }
         }
 
         void onClosed(FailedCall cause) {
-            if (!lane.open.isEmpty() && (!isIdempotent || ++lane.fruitlessStreams == MAX_FRUITLESS_STREAMS)) {
-                lane.open.forEach(batch -> batch.operation().unknown(cause));
-                lane.open.clear();
-                lane.epoch++;
-                lane.sequence = 0;
-                lane.fruitlessStreams = 0;
+            if (!queue.open.isEmpty() && (!isIdempotent || ++queue.fruitlessStreams == MAX_FRUITLESS_STREAMS)) {
+                queue.open.forEach(batch -> batch.operation().unknown(cause));
+                queue.open.clear();
+                queue.epoch++;
+                queue.sequence = 0;
+                queue.fruitlessStreams = 0;
             }
         }
 
         InvariantViolation violation(String what) {
             return Invariant.PRODUCE_STREAM.violation(
-                    "The stream of process " + process.number() + " to " + lane.partition + " " + what);
+                    "The stream of process " + process.number() + " to " + queue.partition + " " + what);
         }
     }
 
     /** One stream. */
     private final class Session implements StreamObserver<ProduceStreamResponse> {
         private final List<Pipeline> pipelines =
-                lanes.stream().map(Pipeline::new).toList();
+                queues.stream().map(Pipeline::new).toList();
         private final boolean forwards = random.chance(0.4);
         private final AckLevel acks = isIdempotent || random.chance(0.7) ? AckLevel.ALL : AckLevel.LEADER;
         private int requestsLeft = random.between(1, MAX_REQUESTS);
@@ -245,7 +245,7 @@ public final class StreamSender extends RawClient {
         private void close(FailedCall cause) {
             isClosed = true;
             pipelines.forEach(pipeline -> pipeline.onClosed(cause));
-            endTurn();
+            endIteration();
         }
     }
 }

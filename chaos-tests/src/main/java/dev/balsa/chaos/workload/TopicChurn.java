@@ -70,7 +70,7 @@ public final class TopicChurn extends TopicClient {
                 step = 0;
                 isKnownToHaveExisted = false;
                 isDeleting = false;
-                endTurn();
+                endIteration();
             }
             default -> read();
         }

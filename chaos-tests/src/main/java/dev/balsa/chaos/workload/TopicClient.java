@@ -23,7 +23,7 @@ abstract class TopicClient extends RawClient {
         return MAX_TIMEOUT_MS;
     }
 
-    /** Records a change and ends the turn. */
+    /** Records a change and ends the iteration. */
     final <Q, S> void change(Request change, MethodDescriptor<Q, S> method, Q request, Runnable onSuccess) {
         PendingOperation operation = invoke(change);
         switchBroker();
@@ -33,22 +33,22 @@ abstract class TopicClient extends RawClient {
                 response -> {
                     operation.succeeded(new Response.Done());
                     onSuccess.run();
-                    endTurn();
+                    endIteration();
                 },
                 failure -> {
                     operation.failed(failure);
-                    endTurn();
+                    endIteration();
                 });
     }
 
-    /** Describes a topic and ends the turn. */
+    /** Describes a topic and ends the iteration. */
     final void describe(String topic, Consumer<GetTopicResponse> done, Consumer<FailedCall> failed) {
         switchBroker();
         call(
                 TopicServiceGrpc.getGetTopicMethod(),
                 GetTopicRequest.newBuilder().setName(topic).build(),
-                done.andThen(_ -> endTurn()),
-                failed.andThen(_ -> endTurn()));
+                done.andThen(_ -> endIteration()),
+                failed.andThen(_ -> endIteration()));
     }
 
     static AlterTopicRequest setConfig(String topic, String option, long value) {

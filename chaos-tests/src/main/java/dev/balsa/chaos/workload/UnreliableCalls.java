@@ -11,9 +11,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Sends the transactional requests of a {@link RawClient} as an unreliable network and an impatient proxy would: it
- * retries them, duplicates some, and delivers copies during later transactions. Such late requests tore transactions in
- * Jepsen's analysis of Bufstream 0.1.0 (2024).
+ * Sends the transactional requests of a {@link RawClient} as an unreliable network and a proxy with a short timeout
+ * would: it retries them, duplicates some, and delivers copies during later transactions. Such late requests tore
+ * transactions in Jepsen's analysis of Bufstream 0.1.0 (2024).
  */
 final class UnreliableCalls {
     private static final long RETRY_FOR_MS = 4_000;

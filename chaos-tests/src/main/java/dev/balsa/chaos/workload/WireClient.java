@@ -78,13 +78,13 @@ abstract class WireClient extends RawClient {
     @Override
     public final void act() {
         if (topicId.equals(Uuid.ZERO_UUID)) {
-            refreshMetadata(this::endTurn);
+            refreshMetadata(this::endIteration);
         } else {
-            takeTurn();
+            runIteration();
         }
     }
 
-    abstract void takeTurn();
+    abstract void runIteration();
 
     /** Whether the client handles this error of this API, and the run can explain it. */
     boolean accepts(ApiKeys api, Errors error) {

@@ -50,7 +50,7 @@ abstract class WireConsumer extends WireClient {
 
     private final Map<String, FetchSessionHandler> sessions = new HashMap<>();
     private final int partitionBytes = random.pick(List.of(4 << 10, 64 << 10));
-    private int turn;
+    private int iteration;
 
     WireConsumer(Setup setup) {
         super(setup);
@@ -73,7 +73,7 @@ abstract class WireConsumer extends WireClient {
 
     /** Fetches the next partition, and the others of its leader. Passes those that had records. */
     final void fetch(Request.Poll poll, Consumer<List<TopicPartition>> then) {
-        TopicPartition next = List.copyOf(positions.keySet()).get(turn++ % positions.size());
+        TopicPartition next = List.copyOf(positions.keySet()).get(iteration++ % positions.size());
         resolve(Route.to(next), leader -> fetch(leader, poll, then), () -> then.accept(List.of()));
     }
 

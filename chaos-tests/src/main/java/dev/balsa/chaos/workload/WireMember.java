@@ -65,9 +65,9 @@ final class WireMember extends WireConsumer {
     }
 
     @Override
-    void takeTurn() {
+    void runIteration() {
         if (epoch > 0 && process.nowMs() >= leavesMs) {
-            leave(false, this::endTurn);
+            leave(false, this::endIteration);
         } else {
             heartbeatIfDue(() -> startAssignedPartitions(() -> sendStaleCommit(this::fetchAndCommit)));
         }
@@ -189,15 +189,15 @@ final class WireMember extends WireConsumer {
 
     private void fetchAndCommit() {
         if (positions.isEmpty()) {
-            endTurn();
+            endIteration();
             return;
         }
         fetch(new Request.Poll(group), advanced -> {
             if (advanced.isEmpty()) {
-                endTurn();
+                endIteration();
             } else {
                 TopicPartition partition = random.pick(advanced);
-                commit(new Commit(memberId, epoch, partition, position(partition)), this::endTurn);
+                commit(new Commit(memberId, epoch, partition, position(partition)), this::endIteration);
             }
         });
     }

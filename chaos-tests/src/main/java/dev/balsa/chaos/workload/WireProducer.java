@@ -21,8 +21,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Sends up to five overlapping Produce requests per turn. With acks=all it is idempotent, and repeats them in its next
- * turns until they are acknowledged. With acks=1 it never retries.
+ * Sends up to five overlapping Produce requests per iteration. With acks=all it is idempotent, and repeats them in its
+ * next iterations until they are acknowledged. With acks=1 it never retries.
  */
 final class WireProducer extends WireClient {
     private static final int MAX_IN_FLIGHT = 5;
@@ -37,7 +37,7 @@ final class WireProducer extends WireClient {
     private final List<Batch> batches = new ArrayList<>();
 
     private long producerId = -1;
-    private int turn;
+    private int iteration;
     private int attempts;
     private int inFlight;
 
@@ -52,23 +52,23 @@ final class WireProducer extends WireClient {
     }
 
     @Override
-    void takeTurn() {
+    void runIteration() {
         if (acks == AckLevel.ALL && producerId < 0) {
             init();
             return;
         }
-        TopicPartition partition = context.partition(batches.isEmpty() ? ++turn : turn);
-        resolve(Route.to(partition), _ -> sendAll(partition), this::endTurn);
+        TopicPartition partition = context.partition(batches.isEmpty() ? ++iteration : iteration);
+        resolve(Route.to(partition), _ -> sendAll(partition), this::endIteration);
     }
 
     private void init() {
         Consumer<AbstractResponse> done = response -> {
             producerId = ((InitProducerIdResponseData) response.data()).producerId();
             sequences.clear();
-            endTurn();
+            endIteration();
         };
         var request = new InitProducerIdRequestData().setTransactionalId(null);
-        exchange(random.pick(setup.load().bootstrap), request, done, this::endTurn);
+        exchange(random.pick(setup.load().bootstrap), request, done, this::endIteration);
     }
 
     private void sendAll(TopicPartition partition) {
@@ -130,7 +130,7 @@ final class WireProducer extends WireClient {
 
     private void onCompleted() {
         if (--inFlight == 0) {
-            endTurn();
+            endIteration();
         }
     }
 }

@@ -22,7 +22,7 @@ final class WireReader extends WireConsumer {
     }
 
     @Override
-    void takeTurn() {
+    void runIteration() {
         if (random.chance(QUERY_CHANCE)) {
             listLatest(random.pick(context.partitions()));
             return;
@@ -31,7 +31,7 @@ final class WireReader extends WireConsumer {
             if (!advanced.isEmpty()) {
                 setup.onProgress().run();
             }
-            endTurn();
+            endIteration();
         });
     }
 
@@ -54,11 +54,11 @@ final class WireReader extends WireConsumer {
                 response -> {
                     operation.succeeded(new Response.EndOffset(
                             response.topics().getFirst().partitions().getFirst().offset()));
-                    endTurn();
+                    endIteration();
                 },
                 error -> {
                     operation.rejected(failure(error, true));
-                    endTurn();
+                    endIteration();
                 });
     }
 }

@@ -29,7 +29,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
 /**
- * Runs one transaction with offsets per turn, in version 2 of Kafka's protocol (KIP-890). Now and then it aborts,
+ * Runs one transaction with offsets per iteration, in version 2 of Kafka's protocol (KIP-890). Now and then it aborts,
  * outlasts the timeout, or fences itself and continues as a zombie.
  */
 final class WireTransactor extends WireClient {
@@ -81,15 +81,15 @@ final class WireTransactor extends WireClient {
     }
 
     @Override
-    void takeTurn() {
+    void runIteration() {
         if (producerId < 0) {
             long sentMs = process.nowMs();
             init(
                     response -> {
                         adopt(response.producerId(), response.producerEpoch(), sentMs);
-                        takeTurn();
+                        runIteration();
                     },
-                    this::endTurn);
+                    this::endIteration);
             return;
         }
         number = context.values().getAndIncrement();
@@ -219,14 +219,14 @@ final class WireTransactor extends WireClient {
                     if (commit) {
                         setup.onProgress().run();
                     }
-                    fetchOffsets(id, _ -> endTurn(), this::endTurn);
+                    fetchOffsets(id, _ -> endIteration(), this::endIteration);
                 },
                 error -> {
                     if (commit && error == Errors.TRANSACTION_ABORTABLE) {
                         end(false);
                     } else {
                         producerId = -1;
-                        endTurn();
+                        endIteration();
                     }
                 });
     }

@@ -90,8 +90,8 @@ public record WorkloadContext(
     }
 
     /** Returns the partitions round-robin. */
-    TopicPartition partition(int turn) {
-        return partitions.get(turn % partitions.size());
+    TopicPartition partition(int iteration) {
+        return partitions.get(iteration % partitions.size());
     }
 
     /** Returns 1 to {@code max} different partitions in random order. */

@@ -65,7 +65,7 @@ class PlanTextTest {
             "45 at 30ms for 10ms store-outage all",
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",
-            "48 at 30ms for 10ms store-damage(10) one(1)",
+            "48 at 30ms for 10ms store-corruption(10) one(1)",
             "49 at 30ms for 10ms wipe-while-lagging one(1)",
             "70 at 30ms for 10ms store-hang(10) one(1)",
             "71 at 30ms for 10ms object-corruption(10) all",
@@ -116,7 +116,7 @@ class PlanTextTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                     1 at 0ms for 1ms burn all             | there is no fault burn
-                    1 at 0ms for 1ms kill nobody          | there is no target nobody
+                    1 at 0ms for 1ms kill unknown          | there is no target unknown
                     1 at 0ms for 1ms loss all             | loss takes 1 arguments, not 0
                     1 at 0ms for 1ms loss(101) all        | loss takes 0 to 100, not 101
                     1 at 0ms for 1ms loss(x) all          | not a number: x

@@ -47,26 +47,26 @@ class ProtectedBucketTest {
 
     @ParameterizedTest
     @ValueSource(strings = {".*", "backups/.*\\.manifest"})
-    void aRefusedDeletionChangesNothing(String refusedKeys) {
+    void aRejectedDeletionChangesNothing(String rejectedKeys) {
         Backup backup = backups.backUp();
         List<String> keys = store.keys("");
-        store.refuse((operation, key) -> operation.equals("delete") && key.matches(refusedKeys));
+        store.reject((operation, key) -> operation.equals("delete") && key.matches(rejectedKeys));
 
         assertEquals("OBJECT_STORE_NOT_CONFIGURED", failureOf(() -> backups.delete(backup.getBackupId())));
 
         assertEquals(List.of(backup), backups.list().getBackupsList());
-        assertTrue(backups.health(NOT_DELETED).contains("refuses deletions"));
+        assertTrue(backups.health(NOT_DELETED).contains("rejects deletions"));
         cluster.advance(Duration.ofSeconds(10));
         assertTrue(store.keys("").containsAll(keys));
         restore(backup, "again");
 
-        store.refuse((_, _) -> false);
+        store.reject((_, _) -> false);
         backups.awaitHealth(NOT_DELETED, "");
     }
 
     @Test
     void withoutTheRightToDeleteHealthOnlyWarns() {
-        store.refuse((operation, _) -> operation.equals("delete"));
+        store.reject((operation, _) -> operation.equals("delete"));
         schedule();
         topic.deleteBefore(1);
         cluster.eventually(() -> assertTrue(backups.list().getBackupsCount() >= 3));
@@ -86,14 +86,14 @@ class ProtectedBucketTest {
             count = backups.list().getBackupsCount();
         }
 
-        store.refuse((_, _) -> false);
+        store.reject((_, _) -> false);
         cluster.eventually(() -> assertEquals(1, backups.list().getBackupsCount()));
         backups.awaitHealth(NOT_DELETED, "");
     }
 
     @Test
-    void refusedUploadsDoNotCountAsFailedReads() {
-        store.refuse((operation, _) -> operation.equals("put"));
+    void rejectedUploadsDoNotCountAsFailedReads() {
+        store.reject((operation, _) -> operation.equals("put"));
         topic.fillTo(5);
         for (int check = 0; check < 100; check++) {
             cluster.advance(Duration.ofMillis(70));
@@ -169,7 +169,7 @@ class ProtectedBucketTest {
     @Test
     void healthWarnsOfLocksThatCannotBeExtendedOrRead() {
         lockFor(30, true, backups.backUp());
-        store.refuse((operation, _) -> operation.equals("extend"));
+        store.reject((operation, _) -> operation.equals("extend"));
         BackupJob job = backups.complete(backups.create(""));
         assertTrue(job.getWarnings(0).contains("may not protect"), job::toString);
         backups.awaitHealth(UNPROTECTED, "s3:PutObjectRetention");
@@ -177,11 +177,11 @@ class ProtectedBucketTest {
                 0,
                 backups.describe(backups.status().getLatest()).getProtection().getUntilMs());
 
-        store.refuse((operation, _) -> operation.equals("lock"));
+        store.reject((operation, _) -> operation.equals("lock"));
         assertTrue(backups.describe(backups.backUp()).getProtection().getUnknown());
         backups.awaitHealth(UNPROTECTED, "s3:GetObjectRetention");
 
-        store.refuse((_, _) -> false);
+        store.reject((_, _) -> false);
         backups.backUp();
         assertEquals("", backups.health(UNPROTECTED));
     }

@@ -111,8 +111,8 @@ class QueueAdminTest {
                 .build());
         cluster.eventually(() -> assertTrue(isStalled(1) && isStalled(2)));
         var deletion = DeleteQueueRequest.newBuilder().setGroup("stall").build();
-        var refusal = assertThrows(StatusRuntimeException.class, () -> via(1).deleteQueue(deletion));
-        assertTrue(refusal.toString().contains("1 unwritten dead letters"), refusal::toString);
+        var rejection = assertThrows(StatusRuntimeException.class, () -> via(1).deleteQueue(deletion));
+        assertTrue(rejection.toString().contains("1 unwritten dead letters"), rejection::toString);
         admin.send(
                 ConfigServiceGrpc.getAlterConfigsMethod(),
                 "type: CONFIG_RESOURCE_TYPE_GROUP name: 'stall' changes {name: '" + option

@@ -33,7 +33,7 @@ class QueueAuditTest {
     private final QueueLoad load = new QueueLoad(context, QueueLoad.Cleanup.NONE, Set.of());
     private final Process process = new Process();
     private final ScriptedClient client = new ScriptedClient(process, context);
-    private boolean hasLockedLetter;
+    private boolean hasLockedDeadLetter;
 
     @Test
     void doesNotWaitForTheLockOfADeadLetterWhoseDeliveryWasLost() {
@@ -41,7 +41,7 @@ class QueueAuditTest {
 
         run(done -> new QueueAudit(load, client).original(done));
 
-        assertTrue(hasLockedLetter);
+        assertTrue(hasLockedDeadLetter);
     }
 
     private void run(Consumer<Runnable> steps) {
@@ -50,12 +50,12 @@ class QueueAuditTest {
         steps.accept(() -> isDone.set(true));
         while (!isDone.get()) {
             assertTrue(cluster.elapsed().compareTo(deadline) < 0, client::obstacle);
-            process.runTurn();
+            process.runIteration();
         }
     }
 
-    /** Leaves the state of a redrive whose broker never learned that it had locked the letter. */
-    private void lockLetter() {
+    /** Leaves the state of a redrive whose broker never learned that it had locked the dead letter. */
+    private void lockDeadLetter() {
         String group = calls.call(QueueServiceGrpc.getListQueuesMethod(), "").getQueuesList().stream()
                 .filter(queue -> queue.getTopic().contains("churn"))
                 .findFirst()
@@ -65,19 +65,19 @@ class QueueAuditTest {
                 QueueServiceGrpc.getReceiveMethod(),
                 "group: '" + group + "' topic: 't-dead-letters' start: QUEUE_START_EARLIEST wait_ms: 5000");
         assertEquals(1, locked.getDeliveriesCount());
-        hasLockedLetter = true;
+        hasLockedDeadLetter = true;
     }
 
     /** Hosts a client that has at most one timer. */
     private final class Process implements ClientProcess {
         private final Randomness random = new Randomness(1);
         private @Nullable Runnable timer;
-        private boolean isInTurn;
+        private boolean isInIteration;
 
-        void runTurn() {
-            isInTurn = true;
+        void runIteration() {
+            isInIteration = true;
             client.act();
-            cluster.await("the turn ends or waits", () -> !isInTurn || timer != null);
+            cluster.await("the iteration ends or waits", () -> !isInIteration || timer != null);
             Runnable due = timer;
             timer = null;
             if (due != null) {
@@ -95,15 +95,15 @@ class QueueAuditTest {
 
         @Override
         public <Q, S> ClientCall<Q, S> newCall(int broker, MethodDescriptor<Q, S> method, long timeoutMs) {
-            if (!hasLockedLetter && "RedriveQueue".equals(method.getBareMethodName())) {
-                lockLetter();
+            if (!hasLockedDeadLetter && "RedriveQueue".equals(method.getBareMethodName())) {
+                lockDeadLetter();
             }
             return cluster.via(broker + 1).newCall(method, timeoutMs);
         }
 
         @Override
-        public void onTurnEnded() {
-            isInTurn = false;
+        public void onIterationEnded() {
+            isInIteration = false;
         }
 
         @Override

@@ -193,7 +193,7 @@ class QueueDeliveryTest {
     }
 
     @Test
-    void refusedDeadLetterWaitsWithoutBlockingOthers() {
+    void rejectedDeadLetterWaitsWithoutBlockingOthers() {
         createQueue("sizes", 1, Map.of());
         addDeadLetterTopic("sizes", Map.of("max.message.bytes", "2000"));
         call(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'sizes-dead'");

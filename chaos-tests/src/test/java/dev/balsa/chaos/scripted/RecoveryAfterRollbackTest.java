@@ -82,7 +82,7 @@ class RecoveryAfterRollbackTest {
     }
 
     @Test
-    void groupResumesWhereThePartitionWasCutAlthoughItIsRefilled() {
+    void groupResumesWhereThePartitionWasTruncatedAlthoughItIsRefilled() {
         cluster.via(1).createTopic("t", 1, 3);
         cluster.via(1).produce("t", 0, "kept");
         commitEnd(1, "early");

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A replica that is moved away and back starts anew. */
+/** A replica that is moved away and back starts with an empty state. */
 class ReturningReplicaTest {
     private final ScriptedCluster cluster = new ScriptedCluster(3, 3).startAll();
 

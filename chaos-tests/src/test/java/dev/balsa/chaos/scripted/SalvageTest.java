@@ -117,7 +117,7 @@ class SalvageTest {
         Backup again = backups.backUp();
         backups.complete(backups.restore(again, "topic: 'plain' new_name: 'copy'"));
         assertEquals(List.of(0L, 1L, 4L, 5L), offsets("copy", ""));
-        assertEquals(List.of(), backups.scrub().getDamageList());
+        assertEquals(List.of(), backups.scrub().getCorruptionList());
         cluster.via(1).alterTopic("copy", "max.compaction.lag.ms", "1");
         cluster.via(1).alterTopic("copy", "cleanup.policy", "compact");
         cluster.eventually(() -> assertEquals(
@@ -221,7 +221,7 @@ class SalvageTest {
         assertEquals(List.of(0L, 1L, 2L, 3L, 4L, 5L), offsets("events", ""));
         new TieredTopic(cluster, "events").awaitRecords(0, 6);
         Backup again = backups.backUp();
-        assertEquals(List.of(), backups.scrub().getDamageList());
+        assertEquals(List.of(), backups.scrub().getCorruptionList());
         backups.complete(backups.restore(again, "topic: 'events' new_name: 'copy' past_backup: true"));
         new TieredTopic(cluster, "copy").awaitRecords(0, 6);
     }

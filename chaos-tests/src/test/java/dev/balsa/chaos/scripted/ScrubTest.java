@@ -45,7 +45,7 @@ class ScrubTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"lost", "corrupt", "rotten"})
-    void everyKindOfObjectIsRepairedFromItsCopy(String damage) {
+    void everyKindOfObjectIsRepairedFromItsCopy(String defect) {
         start(3, Map.of());
         cluster.via(1).commit("readers", "events", 0, 1);
         cluster.via(1).createTopic("table", 1, 3, Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1"));
@@ -63,7 +63,7 @@ class ScrubTest {
                 .toList();
         Map<String, byte[]> before = keys.stream().collect(Collectors.toMap(key -> key, store::get));
         keys.forEach(key -> {
-            switch (damage) {
+            switch (defect) {
                 case "lost" -> store.lose(key);
                 case "corrupt" -> store.corrupt(key, 0);
                 default -> store.rot(key);
@@ -72,7 +72,7 @@ class ScrubTest {
 
         ScrubStatus scrub = backups.scrub();
 
-        assertEquals(List.of(), scrub.getDamageList());
+        assertEquals(List.of(), scrub.getCorruptionList());
         assertEquals(keys.size(), scrub.getRepairedObjects());
         before.forEach((key, content) -> assertArrayEquals(content, store.get(key), key));
         backups.awaitHealth("OBJECTS_REPAIRED", "uploaded again");
@@ -147,7 +147,7 @@ class ScrubTest {
         BackupJob second = backups.awaitEnd(backups.create(""));
         assertEquals(BackupJobState.BACKUP_JOB_STATE_PARTIAL, second.getState());
         assertEquals(List.of("events 1-2"), BackupCalls.ranges(second.getLostList()));
-        assertEquals(List.of(BackupCondition.BACKUP_CONDITION_DAMAGED), conditions());
+        assertEquals(List.of(BackupCondition.BACKUP_CONDITION_CORRUPT), conditions());
 
         store.put(key, intact);
         backups.awaitHealth("OBJECT_CORRUPT", "");
@@ -155,7 +155,7 @@ class ScrubTest {
     }
 
     @Test
-    void damageBeyondTheListIsNotForgotten() {
+    void corruptionBeyondTheListIsNotForgotten() {
         cluster = new ScriptedCluster(1, 1).withObjectStore().startAll();
         store = cluster.store();
         backups = new BackupCalls(cluster);
@@ -173,14 +173,14 @@ class ScrubTest {
                 .image()
                 .backups()
                 .scrub()
-                .getDamageList()
+                .getFindingsList()
                 .forEach(listed -> store.put(listed.getKey(), chunks.get(listed.getKey())));
         cluster.eventually(() -> {
-            assertEquals(List.of(BackupCondition.BACKUP_CONDITION_DAMAGED), conditions());
-            assertEquals(6, cluster.broker(1).image().backups().scrub().getDamageCount());
+            assertEquals(List.of(BackupCondition.BACKUP_CONDITION_CORRUPT), conditions());
+            assertEquals(6, cluster.broker(1).image().backups().scrub().getFindingsCount());
         });
         chunks.forEach(store::put);
-        backups.awaitHealth("BACKUP_DAMAGED", "");
+        backups.awaitHealth("BACKUP_CORRUPT", "");
     }
 
     @Test
@@ -199,7 +199,7 @@ class ScrubTest {
     }
 
     @Test
-    void damageBeyondTheListDoesNotKeepTheScrubBusy() {
+    void corruptionBeyondTheListDoesNotKeepTheScrubBusy() {
         loseWideTopic(/* partitions= */ 66, /* segments= */ 1);
         backups.awaitHealth("OBJECT_CORRUPT", "more tiered records");
 

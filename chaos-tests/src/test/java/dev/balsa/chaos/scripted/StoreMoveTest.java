@@ -69,7 +69,7 @@ class StoreMoveTest {
         assertEquals(copy.keys(""), cluster.store().keys(""));
 
         List.of(1, 2, 3).forEach(id -> move(id, copy));
-        assertEquals(List.of(), backups.scrub().getDamageList());
+        assertEquals(List.of(), backups.scrub().getCorruptionList());
         TextCalls.of(cluster).setOption("BROKER", "", "object.store.frozen", "false");
         topic.awaitLocalStart(4);
         topic.awaitRecords(0, 5);

@@ -27,7 +27,7 @@ class ObjectStoreSimulationTest {
                 SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS).withBrokers(3);
         SimulatedResult result = SimulatedRun.run(1, options.withPlan(new Plan(1, 15_000, List.of(loss))));
         assertTrue(result.passed(), result::toString);
-        assertTrue(result.coverage().get(Event.OBJECTS_MARKED_DAMAGED) > 0, result::toString);
+        assertTrue(result.coverage().get(Event.OBJECTS_MARKED_CORRUPT) > 0, result::toString);
     }
 
     @Test

@@ -27,8 +27,8 @@ public final class ScriptedStore {
     }
 
     /** Like {@link #fail}, but as a policy denies them. The operations on locks are lock and extend. */
-    public void refuse(BiPredicate<String, String> calls) {
-        bucket.refuse(calls);
+    public void reject(BiPredicate<String, String> calls) {
+        bucket.reject(calls);
     }
 
     /** Leaves these keys out of listings, which still claim to be complete. */
@@ -88,7 +88,7 @@ public final class ScriptedStore {
 
     /** Lets HEAD succeed and GET fail for an object, until it is written or deleted. */
     public void rot(String key) {
-        bucket.damage(key, new Bucket.Damage.Unreadable());
+        bucket.addDefect(key, new Bucket.Defect.Unreadable());
     }
 
     public ObjectStore objects() {

@@ -36,7 +36,7 @@ class QueueRulesTest {
         QueueAttempt first = delivered(0, 1, 0);
         assertBreaks("two locks", first, delivered(0, 2, 1_000));
         assertBreaks("", first, delivered(0, 2, 2_000));
-        first.onRefused(2_000);
+        first.onReceiptRejected(2_000);
         assertBreaks("", first);
         first.onRenewed(1_000);
         assertBreaks("lost lock, two locks", first, delivered(0, 2, 2_000));
@@ -122,9 +122,9 @@ class QueueRulesTest {
     @Test
     void concurrentConsumerLosesOnlyRecordsThatItHasStartedAlone() {
         QueueAttempt last = delivered(0, QueueLoad.DELIVERY_LIMIT, 0);
-        assertEquals("wrong dead letter", rules(drained(letter("")).innocentLetters(List.of(last))));
+        assertEquals("wrong dead letter", rules(drained(deadLetter("")).innocentDeadLetters(List.of(last))));
         last.onStartSent();
-        assertEquals("", rules(drained(letter("")).innocentLetters(List.of(last))));
+        assertEquals("", rules(drained(deadLetter("")).innocentDeadLetters(List.of(last))));
     }
 
     @Test
@@ -136,10 +136,10 @@ class QueueRulesTest {
     @Test
     void rejectedRecordNeedsItsDeadLetter() {
         List<QueueAttempt> rejected = List.of(ended(REJECT));
-        assertEquals("", rules(drained(letter("cause")).violations(rejected)));
+        assertEquals("", rules(drained(deadLetter("cause")).violations(rejected)));
         assertEquals("lost record, wrong total", rules(drained().violations(rejected)));
-        assertEquals("wrong dead letter", rules(drained(letter("other")).violations(rejected)));
-        assertEquals("wrong dead letter", rules(drained(letter("cause")).violations(List.of(ended(RELEASE)))));
+        assertEquals("wrong dead letter", rules(drained(deadLetter("other")).violations(rejected)));
+        assertEquals("wrong dead letter", rules(drained(deadLetter("cause")).violations(List.of(ended(RELEASE)))));
     }
 
     @Test
@@ -174,23 +174,24 @@ class QueueRulesTest {
         return attempt;
     }
 
-    private static Record letter(String message) {
-        Record.Builder letter = RECORD.toBuilder();
+    private static Record deadLetter(String message) {
+        Record.Builder deadLetter = RECORD.toBuilder();
         Map.of("group", "g", "partition", "0", "offset", "0", "delivery.count", "1", "message", message)
-                .forEach((name, value) -> letter.addHeadersBuilder()
+                .forEach((name, value) -> deadLetter
+                        .addHeadersBuilder()
                         .setKey("__dlq.errors." + name)
                         .setValue(ByteString.copyFromUtf8(value)));
-        return letter.build();
+        return deadLetter.build();
     }
 
     /** A queue of one record, which it counts as dead-lettered. */
-    private static DrainedQueue drained(Record... letters) {
+    private static DrainedQueue drained(Record... deadLetters) {
         var log = new TreeMap<>(Map.of(0L, RECORD));
         return new DrainedQueue(
                 QUEUE,
                 QueueCounts.newBuilder().setDeadLettered(1).build(),
                 List.of(new PartitionContents(0, 1, log, log)),
-                List.of(letters));
+                List.of(deadLetters));
     }
 
     private static void assertBreaks(String rules, QueueAttempt... attempts) {

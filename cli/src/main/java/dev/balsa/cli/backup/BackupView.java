@@ -67,7 +67,7 @@ final class BackupView {
         if (scrub.repairedObjects() > 0) {
             lines.add("repaired recently: " + scrub.repairedObjects() + " objects");
         }
-        scrub.damage().forEach(damage -> lines.add("damage: " + damage));
+        scrub.corruption().forEach(problem -> lines.add("corruption: " + problem));
         return lines;
     }
 

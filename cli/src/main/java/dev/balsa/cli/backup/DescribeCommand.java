@@ -47,7 +47,8 @@ final class DescribeCommand extends AdminCommand {
         String locks = protection.untilMs() == 0
                 ? "no"
                 : until.isAfter(Instant.now()) ? "until " + until + ", by Object Lock" : "no longer, since " + until;
-        return locks + (protection.incomplete() ? "; the store refused to extend the locks of older objects" : "");
+        return locks
+                + (protection.incomplete() ? "; the store rejected an extension of the locks of older objects" : "");
     }
 
     private static List<String> lines(BackupContents.Topic topic) {

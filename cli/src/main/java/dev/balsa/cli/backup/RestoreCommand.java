@@ -71,7 +71,7 @@ final class RestoreCommand extends AdminCommand {
 
     @Option(
             names = "--partial",
-            description = "Restore what survives of a damaged backup. Lists the lost ranges, which consumers skip, and"
+            description = "Restore what survives of a corrupt backup. Lists the lost ranges, which consumers skip, and"
                     + " then exits with 11. A transaction may lack some of its records.")
     private boolean partial;
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
         name = "scrub",
         description = {
             "Checks the objects of this cluster's tiered topics and backups now, and repairs them from intact copies.",
-            "Exits with 1 if damage remains."
+            "Exits with 1 if objects remain missing or corrupt."
         },
         footer = {"", "Examples:", "  balsa backup scrub --quick", "  balsa backup scrub --no-wait"})
 final class ScrubCommand extends AdminCommand {
@@ -47,14 +47,14 @@ final class ScrubCommand extends AdminCommand {
             return;
         }
         List<String> lines = new ArrayList<>(BackupView.findings(scrub));
-        if (scrub.damage().isEmpty()) {
+        if (scrub.corruption().isEmpty()) {
             lines.add(quick ? "all objects exist with their sizes" : "all objects are intact");
         }
         terminal.result(scrub, lines);
-        if (!scrub.damage().isEmpty()) {
+        if (!scrub.corruption().isEmpty()) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "the scrub has found damage that it cannot repair",
+                    "the scrub has found missing or corrupt objects that it cannot repair",
                     "again after applying the remedy in each finding");
         }
     }

@@ -23,7 +23,7 @@ public record BackupContents(
      *
      * @param untilMs Unix time before which no lock ends; 0 if any object has no lock, or if that is unknown
      * @param unknown whether the broker was not allowed to read the locks
-     * @param incomplete whether the store refused to extend the locks of the objects that the backup shares
+     * @param incomplete whether the store rejected an extension of the locks of the objects that the backup shares
      */
     public record Protection(long untilMs, boolean unknown, boolean incomplete) {}
 

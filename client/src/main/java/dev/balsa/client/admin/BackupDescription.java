@@ -27,7 +27,7 @@ public record BackupDescription(
         /** The scrub knows of no loss. */
         INTACT,
         /** Objects are lost that cannot be rebuilt, so only a partial restore can succeed. */
-        DAMAGED,
+        CORRUPT,
         /** The backup is another cluster's or in another store. */
         UNCHECKED
     }

@@ -40,7 +40,7 @@ final class BackupMessages {
                 message.getCheckedObjects(),
                 message.getCheckedBytes(),
                 message.getError(),
-                message.getDamageList(),
+                message.getCorruptionList(),
                 message.getRepairedObjects());
     }
 
@@ -78,7 +78,7 @@ final class BackupMessages {
     private static BackupDescription.Condition condition(BackupCondition condition) {
         return switch (condition) {
             case BACKUP_CONDITION_INTACT -> BackupDescription.Condition.INTACT;
-            case BACKUP_CONDITION_DAMAGED -> BackupDescription.Condition.DAMAGED;
+            case BACKUP_CONDITION_CORRUPT -> BackupDescription.Condition.CORRUPT;
             case BACKUP_CONDITION_UNSPECIFIED, UNRECOGNIZED -> BackupDescription.Condition.UNCHECKED;
         };
     }

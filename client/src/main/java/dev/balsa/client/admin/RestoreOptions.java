@@ -9,7 +9,7 @@ import java.util.Map;
  * @param configs options to set on every restored topic, such as a longer retention: records keep their age
  * @param sourceUrl as for {@link BackupAdmin#list(String)}
  * @param dryRun only checks names, options, free space and objects; the job ends as the restore would
- * @param partial restores what survives of a damaged backup; consumers skip the lost offsets, and a transaction may
+ * @param partial restores what survives of a corrupt backup; consumers skip the lost offsets, and a transaction may
  *     lack some of its records
  * @param pastBackup continues each tiered partition through the segments that were uploaded after the backup; a
  *     transaction may then lack the records of some partitions, and groups and queues repeat records

@@ -9,7 +9,7 @@ import java.util.List;
  * @param readTimeMs Unix time at which a scrub last finished reading all objects; 0 if none has
  * @param checkedObjects by the running scrub; 0 if none is running
  * @param error why the scrub is retrying; otherwise empty
- * @param damage what it could not repair, as health reports it
+ * @param corruption the missing or corrupt objects that it could not repair, as health reports it
  * @param repairedObjects the objects that it has uploaded again recently
  */
 public record ScrubStatus(
@@ -18,9 +18,9 @@ public record ScrubStatus(
         long checkedObjects,
         long checkedBytes,
         String error,
-        List<String> damage,
+        List<String> corruption,
         long repairedObjects) {
     public ScrubStatus {
-        damage = List.copyOf(damage);
+        corruption = List.copyOf(corruption);
     }
 }

@@ -31,7 +31,7 @@ final class FetchSession {
     private int id;
     private int epoch;
     private long sent;
-    private long answered;
+    private long lastResponded;
     private boolean responseImminent;
     private boolean ended;
 
@@ -62,11 +62,11 @@ final class FetchSession {
 
     /** Returns whether the broker has accepted the session, so that requests are incremental. */
     boolean isEstablished() {
-        return answered > 0 && !ended;
+        return lastResponded > 0 && !ended;
     }
 
     boolean isWaiting() {
-        return answered < sent;
+        return lastResponded < sent;
     }
 
     boolean isEnded() {
@@ -75,7 +75,7 @@ final class FetchSession {
 
     /** Returns whether a request may follow now. One that follows a waiting request makes that one return. */
     boolean maySend() {
-        return !isWaiting() || (isEstablished() && answered == sent - 1 && !responseImminent);
+        return !isWaiting() || (isEstablished() && lastResponded == sent - 1 && !responseImminent);
     }
 
     boolean isEmpty() {
@@ -127,7 +127,7 @@ final class FetchSession {
 
     /** @param advanced whether the response has moved the fetch offset of a member */
     void onResponse(long sequence, int sessionId, boolean advanced) {
-        answered = Math.max(answered, sequence);
+        lastResponded = Math.max(lastResponded, sequence);
         // A later request still has the old offset and gets the same records. If it were superseded in turn, every
         // record of a busy session would be transferred twice.
         responseImminent |= advanced && isWaiting();

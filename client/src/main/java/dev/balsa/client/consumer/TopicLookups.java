@@ -60,7 +60,7 @@ final class TopicLookups implements ConsumerEventLoop.Task {
     private final UnaryCalls calls;
     private final ConsumerEventLoop loop;
     private final List<Lookup> pending = new ArrayList<>();
-    private int turn;
+    private int rotation;
 
     TopicLookups(ConsumerContext context, UnaryCalls calls, ConsumerEventLoop loop) {
         this.context = context;
@@ -131,7 +131,7 @@ final class TopicLookups implements ConsumerEventLoop.Task {
         if (brokers.isEmpty()) {
             return;
         }
-        String endpoint = brokers.get(Math.floorMod(turn++, brokers.size()));
+        String endpoint = brokers.get(Math.floorMod(rotation++, brokers.size()));
         lookup.inFlight.add(endpoint);
         calls.start(
                 endpoint,

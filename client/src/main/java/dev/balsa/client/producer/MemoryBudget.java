@@ -57,32 +57,32 @@ final class MemoryBudget {
         }
         lock.lockInterruptibly();
         try {
-            return awaitTurn(bytes, timeoutMs);
+            return awaitInOrder(bytes, timeoutMs);
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean awaitTurn(long bytes, long timeoutMs) throws InterruptedException {
-        Condition turn = lock.newCondition();
-        waiting.addLast(turn);
+    private boolean awaitInOrder(long bytes, long timeoutMs) throws InterruptedException {
+        Condition waiter = lock.newCondition();
+        waiting.addLast(waiter);
         hasWaiters = true;
         onPressure.run();
         long startNanos = System.nanoTime();
         try {
             long remainingNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-            while (!closed && !(turn.equals(waiting.peekFirst()) && take(bytes))) {
+            while (!closed && !(waiter.equals(waiting.peekFirst()) && take(bytes))) {
                 if (remainingNanos <= 0) {
                     exhaustedCount++;
                     return false;
                 }
-                remainingNanos = turn.awaitNanos(remainingNanos);
+                remainingNanos = waiter.awaitNanos(remainingNanos);
             }
             // After close nothing is sent, so a leaked reservation is harmless.
             return !closed;
         } finally {
             waitedNanos += System.nanoTime() - startNanos;
-            waiting.remove(turn);
+            waiting.remove(waiter);
             hasWaiters = !waiting.isEmpty();
             wakeFirst();
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Distributes records over all partitions in turn, ignoring keys. Produces small batches. */
 public final class RoundRobinPartitioner implements Partitioner {
-    private final Map<String, AtomicInteger> turns = new ConcurrentHashMap<>();
+    private final Map<String, AtomicInteger> rotations = new ConcurrentHashMap<>();
 
     @Override
     public int partition(
@@ -18,8 +18,8 @@ public final class RoundRobinPartitioner implements Partitioner {
             @Nullable Object value,
             byte @Nullable [] valueBytes,
             Cluster cluster) {
-        AtomicInteger turn = turns.computeIfAbsent(topic, name -> new AtomicInteger());
-        return (turn.getAndIncrement() & Integer.MAX_VALUE)
+        AtomicInteger rotation = rotations.computeIfAbsent(topic, name -> new AtomicInteger());
+        return (rotation.getAndIncrement() & Integer.MAX_VALUE)
                 % cluster.partitionsForTopic(topic).size();
     }
 }

@@ -293,7 +293,7 @@ final class Sender implements SenderContext.Coordination {
                 });
     }
 
-    /** Returns the send time of the latest answered metadata request. Thread-safe. */
+    /** Returns the send time of the latest metadata request that got a response. Thread-safe. */
     long metadataRefreshedAtMs() {
         return refresher.refreshedAtMs();
     }

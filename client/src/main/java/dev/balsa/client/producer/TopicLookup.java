@@ -35,11 +35,11 @@ final class TopicLookup {
     /**
      * The end of a wait.
      *
-     * @param answered whether a broker answered a request sent during the wait
+     * @param hasResponse whether a broker responded to a request sent during the wait
      * @param failure the last failure of a request, or null
      */
     private record Attempt(
-            long endMs, boolean answered, @Nullable BrokerFailure failure) {}
+            long endMs, boolean hasResponse, @Nullable BrokerFailure failure) {}
 
     TopicLookup(Sender sender, MetadataCache metadata, ClientClock clock, ProducerMetrics metrics, long maxBlockMs) {
         this.sender = sender;
@@ -54,7 +54,7 @@ final class TopicLookup {
      *
      * @param inCallback whether the caller is the sender thread
      * @throws InvalidTopicException if no topic can have this name
-     * @throws BalsaException if the broker creates topics automatically, but refused this one
+     * @throws BalsaException if the broker creates topics automatically, but rejected this one
      * @throws ClientTimeoutException on timeout, or if the producer stops
      */
     int await(String topic, int partition, boolean inCallback) throws InterruptedException {
@@ -63,7 +63,7 @@ final class TopicLookup {
         long startNanos = System.nanoTime();
         long startMs = clock.nowMs();
         Attempt attempt;
-        BrokerFailure refused;
+        BrokerFailure rejected;
         sender.awaitTopic(topic);
         try {
             if (inCallback) {
@@ -73,7 +73,7 @@ final class TopicLookup {
                 attempt = new Attempt(
                         clock.nowMs(), sender.metadataRefreshedAtMs() >= startMs, sender.lastMetadataFailure());
             }
-            refused = metadata.creationError(topic);
+            rejected = metadata.creationError(topic);
         } finally {
             sender.stopAwaitingTopic(topic, metadata.partitionCount(topic) > 0);
             metrics.recordMetadataWait(System.nanoTime() - startNanos);
@@ -86,8 +86,8 @@ final class TopicLookup {
         if (fatal != null && fatal.isAuthentication()) {
             throw fatal.toException(true);
         }
-        if (refused != null) {
-            throw refused.toException(true);
+        if (rejected != null) {
+            throw rejected.toException(true);
         }
         throw new ClientTimeoutException(
                 "partition " + partition + " of topic " + topic + " is not known after " + timeoutMs + " ms"
@@ -127,7 +127,7 @@ final class TopicLookup {
             return "no broker responded: " + failure.message() + "; check " + ProducerConfig.BOOTSTRAP_SERVERS_CONFIG;
         } else if (count > 0) {
             return "the topic has " + count + " partitions";
-        } else if (attempt.answered()) {
+        } else if (attempt.hasResponse()) {
             return "the cluster has no such topic; create it first";
         }
         return "no metadata response has arrived yet; raise max.block.ms, or call partitionsFor before sending";

@@ -126,12 +126,12 @@ class BalsaAdminTest {
     void failsOverToAnotherBroker() {
         try (FakeCluster cluster = new FakeCluster(3);
                 BalsaAdmin admin = admin(cluster);
-                BalsaAdmin impatient = admin(cluster, 500)) {
+                BalsaAdmin withShortTimeout = admin(cluster, 500)) {
             cluster.kill(1, null);
             cluster.kill(2, null);
             assertEquals("fake", admin.describeCluster().clusterId());
             cluster.kill(3, null);
-            BalsaException unreachable = assertThrows(BalsaException.class, impatient::describeCluster);
+            BalsaException unreachable = assertThrows(BalsaException.class, withShortTimeout::describeCluster);
             assertEquals("UNREACHABLE", unreachable.reason());
         }
     }

@@ -120,13 +120,13 @@ public final class FakeGroup {
     /** Computes a round-robin target assignment and assigns the partitions that have no owner. */
     void rebalance() {
         Map<TopicPartition, Member> target = new TreeMap<>();
-        int turn = 0;
+        int rotation = 0;
         for (String topic : cluster.topicNames()) {
             List<Member> readers = members.values().stream()
                     .filter(m -> m.topics.contains(topic))
                     .toList();
             for (int i = 0; !readers.isEmpty() && cluster.find(topic, i) != null; i++) {
-                target.put(new TopicPartition(topic, i), readers.get(turn++ % readers.size()));
+                target.put(new TopicPartition(topic, i), readers.get(rotation++ % readers.size()));
             }
         }
         for (Member member : members.values()) {

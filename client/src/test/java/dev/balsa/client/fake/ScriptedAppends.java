@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Answers conditional appends of one record with the queued errors, and then with success. */
+/** Responds to conditional appends of one record with the queued errors, and then with success. */
 public final class ScriptedAppends {
     private final Queue<PartitionError> errors = new ConcurrentLinkedQueue<>();
     private final Queue<PartitionWrite> received = new ConcurrentLinkedQueue<>();

@@ -91,9 +91,9 @@ class PartitionerTest {
     @Test
     void roundRobinIgnoresKeys() {
         Cluster cluster = topic -> Collections.nCopies(3, new PartitionInfo(topic, 0, null, new Node[0], new Node[0]));
-        RoundRobinPartitioner turns = new RoundRobinPartitioner();
+        RoundRobinPartitioner roundRobin = new RoundRobinPartitioner();
         for (int i = 0; i < 10; i++) {
-            assertEquals(i % 3, turns.partition("t", "k", new byte[] {1}, null, null, cluster));
+            assertEquals(i % 3, roundRobin.partition("t", "k", new byte[] {1}, null, null, cluster));
         }
     }
 

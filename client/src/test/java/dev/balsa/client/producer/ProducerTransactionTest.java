@@ -162,7 +162,7 @@ class ProducerTransactionTest {
             var failure = assertThrows(TransactionAbortableException.class, producer::commitTransaction);
             assertEquals(reason.name(), "REASON_" + failure.reason());
             assertThrows(TransactionAbortableException.class, producer::commitTransaction);
-            assertThrows(TransactionAbortableException.class, () -> get(send(producer, "refused")));
+            assertThrows(TransactionAbortableException.class, () -> get(send(producer, "rejected")));
             assertRecovers(producer, "ABORT 0", "COMMIT 1");
         }
         assertEquals(List.of("next"), cluster.values(P0));

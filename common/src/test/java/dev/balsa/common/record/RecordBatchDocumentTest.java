@@ -42,7 +42,7 @@ class RecordBatchDocumentTest {
 
     @Test
     void allVectorsAreThere() {
-        assertEquals(Set.of("smallest", "idempotent", "gzip", "damaged", "lying-count"), VECTORS.keySet());
+        assertEquals(Set.of("smallest", "idempotent", "gzip", "corrupt", "lying-count"), VECTORS.keySet());
     }
 
     @Test
@@ -92,7 +92,7 @@ class RecordBatchDocumentTest {
 
     @Test
     void corrupt() throws Exception {
-        RecordBatch batch = RecordBatch.of(vector("damaged"));
+        RecordBatch batch = RecordBatch.of(vector("corrupt"));
         assertEquals(
                 Problem.CHECKSUM,
                 assertThrows(InvalidBatchException.class, batch::verify).problem());

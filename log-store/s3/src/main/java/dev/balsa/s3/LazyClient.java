@@ -51,7 +51,7 @@ final class LazyClient implements AutoCloseable {
                 // Some servers store the framing of the default checksums as part of the object.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                // HttpURLConnection drops the error code of an upload that is refused before its body.
+                // HttpURLConnection drops the error code of an upload that is rejected before its body.
                 .serviceConfiguration(service -> service.expectContinueEnabled(false))
                 .overrideConfiguration(options -> options.retryStrategy(RetryMode.STANDARD))
                 // TimedRequest limits reads and writes.

@@ -73,10 +73,10 @@ final class S3Errors {
                     default -> "";
                 };
         };
-        String answer = (url + " answered " + error.statusCode() + " " + code(error)).strip();
+        String response = (url + " responded with " + error.statusCode() + " " + code(error)).strip();
         return remedy.isEmpty()
-                ? new ObjectStoreException(Kind.UNAVAILABLE, answer + "; check the server if this persists")
-                : new ObjectStoreException(Kind.MISCONFIGURED, answer + "; " + remedy);
+                ? new ObjectStoreException(Kind.UNAVAILABLE, response + "; check the server if this persists")
+                : new ObjectStoreException(Kind.MISCONFIGURED, response + "; " + remedy);
     }
 
     private static String code(S3Exception error) {

@@ -370,7 +370,8 @@ final class S3ObjectStore implements ObjectStore {
                 if (S3Errors.isUnsupported(e)) {
                     throw new ObjectStoreException(
                             Kind.MISCONFIGURED,
-                            settings.url() + " answered " + e.statusCode() + " to the extension of a lock; check the"
+                            settings.url() + " responded with " + e.statusCode()
+                                    + " to the extension of a lock; check the"
                                     + " server's support for PutObjectRetention");
                 }
                 throw e;

@@ -65,7 +65,7 @@ class FaultyServerTest {
                 timeout));
     }
 
-    private void answer(int status, Map<String, String> headers, String body) {
+    private void respond(int status, Map<String, String> headers, String body) {
         server.createContext("/", exchange -> {
             try (exchange) {
                 headers.forEach(exchange.getResponseHeaders()::add);
@@ -150,7 +150,7 @@ class FaultyServerTest {
 
     @Test
     void downloadReportsItsProgress() throws IOException {
-        answer(200, Map.of(), "x".repeat(150 << 10));
+        respond(200, Map.of(), "x".repeat(150 << 10));
         var parts = new AtomicInteger();
         try (ObjectStore store = store(LONG_TIMEOUT)) {
             assertEquals(150 << 10, store.get("a", 0, 1 << 20, parts::incrementAndGet).length);
@@ -160,25 +160,25 @@ class FaultyServerTest {
 
     @Test
     void takesARangeFromAWholeObject() throws IOException {
-        answer(200, Map.of(), "abcdef");
+        respond(200, Map.of(), "abcdef");
         assertEquals("cde", get(2, 3));
     }
 
     @Test
     void trustsContentRangeOverTheStatus() throws IOException {
-        answer(200, Map.of("Content-Range", "bytes 2-5/6"), "cdef");
+        respond(200, Map.of("Content-Range", "bytes 2-5/6"), "cdef");
         assertEquals("cdef", get(2, 9));
     }
 
     @Test
     void shortResponseIsNoShortObject() {
-        answer(206, Map.of("Content-Range", "bytes 2-5/6"), "cd");
+        respond(206, Map.of("Content-Range", "bytes 2-5/6"), "cd");
         assertFails(Kind.UNAVAILABLE, "EOF", () -> get(2, 9));
     }
 
     @Test
     void foreignPageIsNoEmptyListing() {
-        answer(200, Map.of(), "<html></html>");
+        respond(200, Map.of(), "<html></html>");
         try (ObjectStore store = store(LONG_TIMEOUT)) {
             assertFails(Kind.UNAVAILABLE, "incomplete", () -> store.list("a/", ""));
         }
@@ -192,7 +192,7 @@ class FaultyServerTest {
         "500,InternalError,UNAVAILABLE,InternalError"
     })
     void explainsErrorsWithoutQuotingThem(int status, String code, Kind kind, String text) {
-        answer(status, Map.of(), "<Error><Code>" + code + "</Code><Message>" + SECRET + "</Message></Error>");
+        respond(status, Map.of(), "<Error><Code>" + code + "</Code><Message>" + SECRET + "</Message></Error>");
         assertFails(kind, text, () -> get(0, 1));
     }
 

@@ -441,7 +441,7 @@ public final class SegmentedLog implements AutoCloseable {
             case ClosedSegment ignored -> {
                 SegmentSummary summary = stats.summary()
                         .withFile(stats.position(), FileChecksum.of(directory, segment.path(), stats.position()));
-                // Before the index file, which a full disk may refuse.
+                // Before the index file, which may fail on a full disk.
                 view = repaired.with(new ClosedSegment(segment.path(), summary, stats.index()));
                 manifestStale = true;
                 directoryChanged = true;

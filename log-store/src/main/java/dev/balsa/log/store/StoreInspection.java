@@ -159,8 +159,8 @@ public final class StoreInspection implements AutoCloseable {
                     entries = inline.entries();
                 } else if (record instanceof JournalRecord.DirectEntries direct) {
                     entries = segments.read(direct.refs());
-                } else if (record instanceof JournalRecord.Truncated cut) {
-                    truncated.accept(cut.fromIndex());
+                } else if (record instanceof JournalRecord.Truncated truncation) {
+                    truncated.accept(truncation.fromIndex());
                 }
                 for (Entry entry : entries) {
                     appended.accept(entry);

@@ -142,7 +142,7 @@ final class LeaderQuiescence {
         return link != null && link.isSilent();
     }
 
-    /** Credits the peers with the pings that they have answered. Call before using their contact or lease ticks. */
+    /** Credits the peers with the pings that they have responded to. Call before using their contact or lease ticks. */
     void refresh() {
         if (!isQuiescent) {
             return;
@@ -152,7 +152,7 @@ final class LeaderQuiescence {
             PeerProgress peer = members.get(i);
             GroupLiveness.Link link = liveness.linkTo(peer.id);
             if (link != null) {
-                peer.onPingsAnswered(link.contactTick(), link.renewedTick());
+                peer.onPongs(link.contactTick(), link.renewedTick());
             }
         }
     }

@@ -160,8 +160,8 @@ final class PeerProgress {
         contactTick = tick;
     }
 
-    void onPingsAnswered(long answeredTick, long acceptedTick) {
-        contactTick = Math.max(contactTick, answeredTick);
+    void onPongs(long respondedTick, long acceptedTick) {
+        contactTick = Math.max(contactTick, respondedTick);
         renewedTick = Math.max(renewedTick, acceptedTick);
     }
 

@@ -98,7 +98,7 @@ public final class GroupLiveness {
      * Call before the core's first tick.
      *
      * @param quiesces whether the group may quiesce
-     * @param paced whether a group that may quiesce waits for its turn to campaign or wake
+     * @param paced whether a group that may quiesce waits for a permit to campaign or wake
      */
     public void start(boolean quiesces, boolean paced) {
         originTick = liveness.tick();

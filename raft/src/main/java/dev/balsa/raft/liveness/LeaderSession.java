@@ -32,7 +32,7 @@ final class LeaderSession {
 
     private long usedTick;
     private long heardTick;
-    private long answeredPingTick = -1;
+    private long respondedPingTick = -1;
     private long renewedTick = -1;
     private boolean isSilent;
     private boolean isEnded;
@@ -93,10 +93,10 @@ final class LeaderSession {
     }
 
     void onPong(RaftMessage.Pong pong) {
-        if (pong.tick() < createdTick || pong.tick() <= answeredPingTick || pong.tick() > liveness.tick()) {
+        if (pong.tick() < createdTick || pong.tick() <= respondedPingTick || pong.tick() > liveness.tick()) {
             return;
         }
-        answeredPingTick = pong.tick();
+        respondedPingTick = pong.tick();
         if (pong.state() == RaftMessage.SessionState.UNKNOWN) {
             isEnded = true;
             members.forEach(GroupLiveness::requestPermit);

@@ -72,7 +72,7 @@ public interface GroupListener {
     }
 
     /**
-     * Whether a group that may quiesce waits for its turn to campaign. Only a few groups, on which others depend,
+     * Whether a group that may quiesce waits for a permit to campaign. Only a few groups, on which others depend,
      * should return false. Asked once, at startup.
      */
     default boolean isPaced() {

@@ -442,7 +442,7 @@ class QuiescenceTest {
      * The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed.
      */
     @Test
-    void deposedLeaderLosesItsLeaseWhileItsPingsAreAnswered() {
+    void deposedLeaderLosesItsLeaseWhileItsPingsGetResponses() {
         Broker leader = start(14, 2_000);
         cluster.dropped =
                 message -> message.to().equals(leader.replica) && !(message.message() instanceof RaftMessage.Pong);

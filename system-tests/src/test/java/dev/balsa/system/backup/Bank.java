@@ -32,7 +32,7 @@ final class Bank implements AutoCloseable {
     static final String STATEMENTS = "statements";
     static final String PROCESSOR = "processor";
     static final int ACCOUNTS = 3;
-    static final Duration PATIENCE = Duration.ofMinutes(2);
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration POLL = Duration.ofMillis(100);
     /** Fills segments quickly. */
@@ -144,7 +144,7 @@ final class Bank implements AutoCloseable {
             Map<TopicPartition, Long> ends = uncommitted.endOffsets(partitions);
             consumer.assign(partitions);
             Awaitility.await("the end of " + topic)
-                    .atMost(PATIENCE)
+                    .atMost(TIMEOUT)
                     .pollInSameThread()
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> {

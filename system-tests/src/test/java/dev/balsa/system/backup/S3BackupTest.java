@@ -318,6 +318,6 @@ class S3BackupTest {
     }
 
     private static ConditionFactory eventually() {
-        return Awaitility.await().atMost(Bank.PATIENCE).pollInSameThread();
+        return Awaitility.await().atMost(Bank.TIMEOUT).pollInSameThread();
     }
 }

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("full")
 @Timeout(120)
 class ConsumerPositionsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final long FIRST_TIMESTAMP_MS = System.currentTimeMillis() - 600_000;
 
     private static SingleBroker broker;
@@ -100,7 +100,7 @@ class ConsumerPositionsTest {
 
     private static List<String> read(Consumer<String, String> consumer, Callable<Boolean> done, List<String> values) {
         Awaitility.await()
-                .atMost(PATIENCE)
+                .atMost(TIMEOUT)
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> {

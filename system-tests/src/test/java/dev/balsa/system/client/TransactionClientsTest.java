@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SuppressWarnings("FutureReturnValueIgnored") // The commit reports failed records.
 @Tag("full")
 class TransactionClientsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private record Run(int exitCode, String output, String errors) {
         Run shows(String... texts) {
@@ -156,7 +156,7 @@ class TransactionClientsTest {
     }
 
     private void awaitState(TransactionState state) {
-        await().atMost(PATIENCE).until(() -> admin.transactions().describe(name).state() == state);
+        await().atMost(TIMEOUT).until(() -> admin.transactions().describe(name).state() == state);
     }
 
     private Run balsa(String... arguments) {
@@ -201,7 +201,7 @@ class TransactionClientsTest {
 
             assertEquals(List.of("committed"), read("read_committed"));
             assertEquals(List.of("committed", "open"), read("read_uncommitted"));
-            assertEquals(1, consumer.poll(PATIENCE).count());
+            assertEquals(1, consumer.poll(TIMEOUT).count());
             assertEquals(OptionalLong.of(0), consumer.currentLag(partition));
             assertEquals(Map.of(partition, 1L), consumer.endOffsets(List.of(partition)));
             assertNull(consumer.offsetsForTimes(Map.of(partition, futureMs)).get(partition));
@@ -212,7 +212,7 @@ class TransactionClientsTest {
             balsa("group", "lag", name).shows("wait at offset 1");
 
             producer.commitTransaction();
-            assertEquals("open", consumer.poll(PATIENCE).iterator().next().value());
+            assertEquals("open", consumer.poll(TIMEOUT).iterator().next().value());
         }
     }
 
@@ -222,7 +222,7 @@ class TransactionClientsTest {
                 var consumer = consumer()) {
             write(producer, "a", "b");
             producer.abortTransaction();
-            ConsumerRecords<String, String> records = consumer.poll(PATIENCE);
+            ConsumerRecords<String, String> records = consumer.poll(TIMEOUT);
             assertEquals(Set.of(), records.partitions());
             assertEquals(Map.of(partition, new OffsetAndMetadata(2)), records.nextOffsets());
             assertEquals(2, consumer.position(partition));
@@ -273,7 +273,7 @@ class TransactionClientsTest {
             int epoch = admin.transactions().describe(name).producerEpoch();
             producer.beginTransaction();
             write(producer, "next");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> admin.transactions().describe(name).producerEpoch() > epoch);
             producer.abortTransaction();
         }
@@ -392,7 +392,7 @@ class TransactionClientsTest {
     void produceAbortsOnASignal() throws Exception {
         Process process = produceFromPipe("-Xtransaction.timeout.ms=600000");
         try {
-            await().atMost(PATIENCE).until(() -> admin.listOffset(partition, new OffsetSpec.Latest()) == 1);
+            await().atMost(TIMEOUT).until(() -> admin.listOffset(partition, new OffsetSpec.Latest()) == 1);
             // Unlike Process.destroy, this leaves the input open.
             process.toHandle().destroy();
             assertNothingCommitted(process, "was not committed");
@@ -405,7 +405,7 @@ class TransactionClientsTest {
     void produceFailsIfTheInputOutlastsTheTimeout() throws Exception {
         Process process = produceFromPipe("-Xtransaction.timeout.ms=1");
         try {
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> admin.transactions().list().stream()
                             .anyMatch(one -> one.transactionalId().equals(name)
                                     && one.state() == TransactionState.COMPLETE_ABORT));

@@ -168,9 +168,9 @@ public final class KafkaProgram implements Program {
 
     private Object sendToMissing(Partition partition) {
         var options = Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, Long.toString(SHORT_TIMEOUT.toMillis()));
-        try (Producer<byte[], byte[]> impatient = newProducer(options)) {
+        try (Producer<byte[], byte[]> withShortTimeout = newProducer(options)) {
             Message message = new Message(partition.topic(), partition.index(), 1L, null, null, null);
-            return send(impatient, List.of(message), Step.Completion.GET);
+            return send(withShortTimeout, List.of(message), Step.Completion.GET);
         }
     }
 

@@ -139,8 +139,8 @@ class LockedBucketTest {
                         .key(version.key())
                         .versionId(version.versionId())
                         .bypassGovernanceRetention(true));
-            } catch (S3Exception refused) {
-                assertEquals(400, refused.statusCode());
+            } catch (S3Exception rejected) {
+                assertEquals(400, rejected.statusCode());
                 locked++;
             }
             if (version.key().hashCode() % 2 == 0) {

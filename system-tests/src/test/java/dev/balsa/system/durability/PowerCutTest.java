@@ -66,7 +66,8 @@ class PowerCutTest {
                     long target = load.acknowledgedCount() + RECORDS_BETWEEN;
                     await().atMost(Duration.ofSeconds(60)).until(() -> load.acknowledgedCount() >= target);
                     cutPower(cluster, volumes);
-                    assertTrue(load.sentCount() > load.acknowledgedCount(), "void: the cut hit no record in flight");
+                    assertTrue(
+                            load.sentCount() > load.acknowledgedCount(), "void: the power cut hit no record in flight");
                     cluster.up();
                 }
                 long target = load.acknowledgedCount() + RECORDS_BETWEEN;

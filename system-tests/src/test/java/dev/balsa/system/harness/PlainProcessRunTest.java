@@ -74,7 +74,7 @@ class PlainProcessRunTest {
                 LoadKind.APPENDS,
                 Anomaly.MISPLACED_APPEND,
                 Anomaly.INCONSISTENT_OFFSETS,
-                Anomaly.REFUSED_WRITE_SEEN,
+                Anomaly.REJECTED_WRITE_SEEN,
                 Anomaly.STALE_END_OFFSET);
         for (int id = 1; id <= 3; id++) {
             assertEquals(

@@ -39,7 +39,7 @@ final class Fuzzer implements AutoCloseable {
     /** Twice the longest time for which a broker works on a request. */
     private static final long HANG_SECONDS = 60;
     /** Calls that ask to wait are cancelled after this time. */
-    private static final long PATIENCE_MS = 200;
+    private static final long TIMEOUT_MS = 200;
 
     private static final int SHOWN_BYTES = 120;
 
@@ -121,7 +121,7 @@ final class Fuzzer implements AutoCloseable {
         messages.forEach(call::sendMessage);
         call.halfClose();
         if (mayWait || isAbandoned) {
-            timer.schedule(() -> call.cancel("abandoned", null), isAbandoned ? 1 : PATIENCE_MS, TimeUnit.MILLISECONDS);
+            timer.schedule(() -> call.cancel("abandoned", null), isAbandoned ? 1 : TIMEOUT_MS, TimeUnit.MILLISECONDS);
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.Map;
  * BudgetFillers} creates. None of them removes that state.
  */
 final class LargestRequests {
-    /** @param isValid false if one broker without an object store or fault injection has to refuse the method */
+    /** @param isValid false if one broker without an object store or fault injection has to reject the method */
     record Request(String method, byte[] bytes, boolean isValid) {}
 
     private static final String NAME = "n".repeat(240);
@@ -51,7 +51,7 @@ final class LargestRequests {
         requests.add(new Request(method, TextCalls.parse(method, text).toByteArray(), true));
     }
 
-    private void addRefused(String service, Map<String, String> texts) {
+    private void addRejected(String service, Map<String, String> texts) {
         texts.forEach((name, text) -> requests.add(new Request(
                 service + "/" + name,
                 TextCalls.parse(service + "/" + name, text).toByteArray(),
@@ -133,7 +133,7 @@ final class LargestRequests {
                 "group:'workers' topic:'wide' earliest:true validate_only:true"
                         + each(100_000, i -> "partitions:" + i));
         add("QueueService/DeleteQueue", "group:'" + NAME + "' topic:'jobs'");
-        addRefused("QueueService", Map.of("RedriveQueue", "group:'workers' max_records:10000"));
+        addRejected("QueueService", Map.of("RedriveQueue", "group:'workers' max_records:10000"));
     }
 
     private void addTransactions() {
@@ -176,7 +176,7 @@ final class LargestRequests {
         add("ConfigService/ListConfigResources", "type:CONFIG_RESOURCE_TYPE_TOPIC");
         add("PartitionService/TransferLeadership", TARGET + "to_broker:1");
         add("PartitionService/ReassignPartition", TARGET + "replicas:1 validate_only:true");
-        addRefused("PartitionService", Map.of("CancelReassignment", TARGET));
+        addRejected("PartitionService", Map.of("CancelReassignment", TARGET));
         add("PartitionService/ElectLeaders", each(WIDE_PARTITIONS, i -> "partitions" + partition(i)));
         add("PartitionService/DeleteRecords", TARGET + "before_offset:0");
     }
@@ -210,7 +210,7 @@ final class LargestRequests {
         add("MembershipService/Rebalance", "validate_only:true");
         add("MembershipService/ChangeReplicationFactor", "topic:'wide' replication_factor:1 validate_only:true");
         addEmpty("MembershipService", "CancelMoves");
-        addRefused(
+        addRejected(
                 "MembershipService",
                 Map.of(
                         "DrainBroker",
@@ -222,8 +222,8 @@ final class LargestRequests {
                         "RemoveController",
                         "broker_id:2"));
         addEmpty("MaintenanceService", "GetFeatures");
-        addRefused("MaintenanceService", Map.of("UpgradeFeatures", "", "RecoverCluster", ""));
-        addRefused(
+        addRejected("MaintenanceService", Map.of("UpgradeFeatures", "", "RecoverCluster", ""));
+        addRejected(
                 "BackupService",
                 Map.of(
                         "CreateBackup",
@@ -244,7 +244,7 @@ final class LargestRequests {
                         "",
                         "GetBackupStatus",
                         ""));
-        addRefused(
+        addRejected(
                 "FaultService",
                 Map.of(
                         "InjectFault",

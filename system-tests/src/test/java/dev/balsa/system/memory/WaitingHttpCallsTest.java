@@ -131,7 +131,7 @@ class WaitingHttpCallsTest {
     }
 
     @Test
-    void idleAndHalfOpenConnectionsLockNobodyOut() throws Exception {
+    void idleAndHalfOpenConnectionsLockNoClientOut() throws Exception {
         start(HttpClient.Version.HTTP_1_1, false, List.of("-Xmx256m"));
         // Parsed, these headers would fill the heap.
         byte[] unfinished = ("POST / HTTP/1.1\r\n" + "a:b\r\n".repeat(1_500)).getBytes(StandardCharsets.US_ASCII);

@@ -46,7 +46,7 @@ class CommandLineTest {
     private static final Set<String> LONG_RUNNING =
             Set.of("server start", "server speed-up", "server rehearse", "chaos run", "verify", "test-cluster");
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Gson STRICT =
             new GsonBuilder().setStrictness(Strictness.STRICT).create();
     private static final String RECORDS = """
@@ -249,7 +249,7 @@ class CommandLineTest {
         try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
             Future<Integer> exitCode =
                     executor.submit(() -> waiting.execute("topic", "list", "-b", third, "--connect-timeout", "3m"));
-            await().atMost(PATIENCE).untilAsserted(() -> contains(errors.toString(), third + " (connection refused)"));
+            await().atMost(TIMEOUT).untilAsserted(() -> contains(errors.toString(), third + " (connection refused)"));
             assertEquals("ready", field(process("local start 3"), "state"));
             assertEquals(ExitCode.OK, exitCode.get(), errors::toString);
         }
@@ -281,7 +281,7 @@ class CommandLineTest {
     }
 
     private void awaitHealth() {
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .pollInSameThread()
                 .until(() -> run("cluster health -o json").output().contains("\"healthy\":true"));
         markTested("cluster health");

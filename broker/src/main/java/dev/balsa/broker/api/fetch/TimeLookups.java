@@ -30,7 +30,7 @@ public final class TimeLookups {
     /** Enough to keep the threads that read segments busy. */
     static final int MAX_IN_FLIGHT = 2;
 
-    /** So many of a caller's lookups may wait for the object store without taking a turn. */
+    /** So many of a caller's lookups may wait for the object store without holding a permit. */
     private static final int MAX_DOWNLOADING = 64;
 
     /**
@@ -87,9 +87,9 @@ public final class TimeLookups {
         for (Lookup lookup = first; lookup != null; lookup = next(key)) {
             if (!lookup.isAbandoned().getAsBoolean()) {
                 Lookup started = lookup;
-                Runnable onDownload = () -> start(key, yieldTurn(key, started));
-                var found = endingTurn(key, lookup, lookup.found());
-                var failed = endingTurn(key, lookup, lookup.failed());
+                Runnable onDownload = () -> start(key, releasePermit(key, started));
+                var found = releasingPermit(key, lookup, lookup.found());
+                var failed = releasingPermit(key, lookup, lookup.failed());
                 if (lookup.timestampMs().isPresent()) {
                     lookup.replica()
                             .offsetForTimestamp(
@@ -103,14 +103,14 @@ public final class TimeLookups {
         }
     }
 
-    private <T> Consumer<T> endingTurn(Object key, Lookup lookup, Consumer<T> callback) {
+    private <T> Consumer<T> releasingPermit(Object key, Lookup lookup, Consumer<T> callback) {
         return result -> {
             start(key, finish(key, lookup));
             callback.accept(result);
         };
     }
 
-    private synchronized @Nullable Lookup yieldTurn(Object key, Lookup lookup) {
+    private synchronized @Nullable Lookup releasePermit(Object key, Lookup lookup) {
         Set<Lookup> downloading = Objects.requireNonNull(callers.get(key)).downloading;
         return downloading.size() < MAX_DOWNLOADING && downloading.add(lookup) ? next(key) : null;
     }

@@ -17,7 +17,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks a group's coordinator, from any broker, how the name is used. The answer includes every change that was
+ * Asks a group's coordinator, from any broker, how the name is used. The result includes every change that was
  * acknowledged before the call. The caller authorizes the request. Thread-safe and non-blocking.
  */
 public final class GroupTypes {

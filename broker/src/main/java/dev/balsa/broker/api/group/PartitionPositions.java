@@ -52,7 +52,7 @@ public final class PartitionPositions {
     private final PeerCalls peers;
     private final InstantSource wallClock;
     private final MonotonicClock clock;
-    /** All offset resets share one turn. */
+    /** All offset resets share one permit. */
     private final TimeLookups timeLookups = new TimeLookups();
 
     public PartitionPositions(PartitionRouter router, PeerCalls peers, InstantSource wallClock, MonotonicClock clock) {

@@ -155,7 +155,7 @@ public final class Interception {
                 case PROCEED_IF_CONNECTED ->
                     apply(context.isConnected() ? RequestAction.PROCEED : RequestAction.DISCONNECT, isApplied);
                 case DISCONNECT -> {
-                    String message = "the connection was cut by an injected fault; the outcome is unknown";
+                    String message = "the connection was closed by an injected fault; the outcome is unknown";
                     context.disconnect(message);
                     throw Failure.of(ErrorReason.LEADERSHIP_LOST, message).toException();
                 }

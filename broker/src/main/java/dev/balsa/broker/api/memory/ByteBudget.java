@@ -26,7 +26,7 @@ public final class ByteBudget {
         private final String principal;
 
         public Share() {
-            this(new AtomicLong(), new AtomicLong(), FairShares.NOBODY);
+            this(new AtomicLong(), new AtomicLong(), FairShares.ANONYMOUS);
         }
 
         private Share(AtomicLong usedBytes, AtomicLong largeBytes, String principal) {

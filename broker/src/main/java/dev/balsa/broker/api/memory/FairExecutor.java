@@ -22,7 +22,7 @@ public final class FairExecutor {
         this.pool = pool;
     }
 
-    /** Returns an executor that runs tasks in order, in the turns of the connection that the account belongs to. */
+    /** Returns an executor that runs tasks in order, as tasks of the connection that the account belongs to. */
     public Executor forConnectionOf(MemoryAccount account) {
         ClientMemory.Shares connection = account.shares();
         return task -> {

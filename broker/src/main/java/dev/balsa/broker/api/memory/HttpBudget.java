@@ -345,7 +345,7 @@ public final class HttpBudget {
     /** The admission of one call, which keeps its connection from being closed. */
     public final class Call implements AutoCloseable {
         private final Connection connection;
-        private String holder = FairShares.NOBODY;
+        private String holder = FairShares.ANONYMOUS;
         private boolean isWaiting;
 
         private Call(Connection connection) {

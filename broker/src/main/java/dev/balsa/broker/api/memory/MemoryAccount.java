@@ -30,7 +30,7 @@ public final class MemoryAccount implements AutoCloseable {
     private final ClientMemory memory;
     private final ClientMemory.Shares shares;
     private volatile ClientMemory.Shares charged;
-    private String principal = FairShares.NOBODY;
+    private String principal = FairShares.ANONYMOUS;
     private long listingBytes;
     private long responseBytes;
     private long requestBytes;

@@ -31,7 +31,7 @@ public final class KeyPartitioner {
 
     private final WritePath.Dependencies shared;
     private final AccessControl accessControl;
-    private final AtomicLong turn = new AtomicLong();
+    private final AtomicLong rotation = new AtomicLong();
 
     KeyPartitioner(WritePath.Dependencies shared, AccessControl accessControl) {
         this.shared = shared;
@@ -49,7 +49,7 @@ public final class KeyPartitioner {
         // The forwarding broker has chosen already.
         return Interception.isForwarded(context)
                 ? unsplit(writes)
-                : choose(context, writes, sizeBytes, turn::getAndIncrement);
+                : choose(context, writes, sizeBytes, rotation::getAndIncrement);
     }
 
     /**

@@ -70,7 +70,7 @@ final class RequestRegistration {
         appliedIndexes.forEach((replica, sinceIndex) -> started.put(
                 new Key(replica, key.producerId(), key.producerEpoch()),
                 number.handle((registered, thrown) -> registered == null
-                        ? new Registration.Outcome.Refused(Futures.failure(thrown))
+                        ? new Registration.Outcome.Rejected(Futures.failure(thrown))
                         : new Registration.Outcome.Registered(registered, sinceIndex))));
     }
 }

@@ -13,7 +13,7 @@ public final class Intermediaries {
     private final int brokerId;
     private final MetadataSource metadata;
     private final KnownLeaders leaders;
-    private final AtomicInteger turn = new AtomicInteger();
+    private final AtomicInteger rotation = new AtomicInteger();
 
     public Intermediaries(int brokerId, MetadataSource metadata, KnownLeaders leaders) {
         this.brokerId = brokerId;
@@ -28,7 +28,7 @@ public final class Intermediaries {
                 .toList();
         return candidates.isEmpty()
                 ? OptionalInt.empty()
-                : OptionalInt.of(candidates.get(Math.floorMod(turn.getAndIncrement(), candidates.size())));
+                : OptionalInt.of(candidates.get(Math.floorMod(rotation.getAndIncrement(), candidates.size())));
     }
 
     /** Returns an intermediary if the target is known to be unreachable, which saves waiting for a timeout. */

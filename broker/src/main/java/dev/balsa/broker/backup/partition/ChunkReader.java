@@ -29,7 +29,7 @@ final class ChunkReader {
         if (scheduler.delayNanos(BackgroundTask.BACKUP) > 0 || !isReading.compareAndSet(false, true)) {
             return null;
         }
-        boolean keepsTurn = false;
+        boolean keepsPermit = false;
         try {
             long startNanos = scheduler.nanos();
             ChunkSource.Frames frames = source.read(start, chunkBytes);
@@ -38,10 +38,10 @@ final class ChunkReader {
                     startNanos,
                     (long) COST_PER_BYTE * frames.bytes().length,
                     /* isUrgent= */ false);
-            keepsTurn = isLarge(frames);
+            keepsPermit = isLarge(frames);
             return frames;
         } finally {
-            isReading.set(keepsTurn);
+            isReading.set(keepsPermit);
         }
     }
 

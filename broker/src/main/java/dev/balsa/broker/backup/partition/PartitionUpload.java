@@ -174,7 +174,7 @@ final class PartitionUpload {
                     parents.add(new Parent(object, description));
                 }
             } catch (ObjectStoreException e) {
-                rethrowUnlessDamaged(e);
+                rethrowUnlessMissingOrCorrupt(e);
             }
         }
         return parents;
@@ -246,10 +246,12 @@ final class PartitionUpload {
         try {
             return StoredObjects.write(store, key, content);
         } catch (ObjectStoreException e) {
-            rethrowUnlessDamaged(e);
+            rethrowUnlessMissingOrCorrupt(e);
 
             throw new ObjectStoreException(
-                    ObjectStoreException.Kind.UNAVAILABLE, "the object store lost or damaged the upload of " + key, e);
+                    ObjectStoreException.Kind.UNAVAILABLE,
+                    "the object store lost or corrupted the upload of " + key,
+                    e);
         }
     }
 
@@ -324,11 +326,11 @@ final class PartitionUpload {
     }
 
     private static boolean exists(ObjectStore store, StoredObject object) throws IOException {
-        return StoredObjects.damage(store, object, /* reads= */ false).isEmpty();
+        return StoredObjects.findCorruption(store, object, /* reads= */ false).isEmpty();
     }
 
-    private static void rethrowUnlessDamaged(ObjectStoreException e) throws ObjectStoreException {
-        if (!e.isDamage()) {
+    private static void rethrowUnlessMissingOrCorrupt(ObjectStoreException e) throws ObjectStoreException {
+        if (!e.isMissingOrCorrupt()) {
             throw e;
         }
     }

@@ -55,7 +55,7 @@ final class PartitionSalvage {
     private final Map<Integer, StoredObject> replaced = new HashMap<>();
     private final Set<BackupChunk> lostOfPrefix = new HashSet<>();
     private boolean isChanged;
-    private Optional<String> descriptionDamage = Optional.empty();
+    private Optional<String> descriptionCorruption = Optional.empty();
 
     PartitionSalvage(
             Salvage salvage, RestoreTasks tasks, RestoreBackupRequest request, RestorePlan.Partition partition) {
@@ -78,11 +78,11 @@ final class PartitionSalvage {
     CompletableFuture<Result> run() {
         NeededObject description =
                 NeededObject.description(topic(), partition.id().partition(), partition.summary());
-        return tasks.onStore(store -> store.damage(description.object(), /* reads= */ true))
-                .thenCompose(damage -> listSegments(damage.isPresent())
-                        .thenCompose(listed -> damage.isEmpty()
+        return tasks.onStore(store -> store.findCorruption(description.object(), /* reads= */ true))
+                .thenCompose(corruption -> listSegments(corruption.isPresent())
+                        .thenCompose(listed -> corruption.isEmpty()
                                 ? tasks.onStore(partition::read).thenCompose(backup -> salvage(backup, listed))
-                                : withoutDescription(description, damage.get(), listed)));
+                                : withoutDescription(description, corruption.get(), listed)));
     }
 
     private record Listed(List<NeededObject> segments, Optional<String> doubt) {}
@@ -119,14 +119,14 @@ final class PartitionSalvage {
 
     /** The chunks are of no use without the transactions and the structure that the description had. */
     private CompletableFuture<Result> withoutDescription(
-            NeededObject description, String damage, List<NeededObject> listed) {
-        descriptionDamage = Optional.of(damage);
+            NeededObject description, String corruption, List<NeededObject> listed) {
+        descriptionCorruption = Optional.of(corruption);
         long startOffset = listed.isEmpty() ? endOffset() : description.startOffset();
         var empty =
                 new CapturedState(List.of(), List.of(), CompactionState.NONE, RemoteSegments.NONE, SavedQueues.NONE);
         isChanged = true;
         return Futures.attempt(() -> {
-                    salvage.lose(description.lost(damage).toBuilder()
+                    salvage.lose(description.lost(corruption).toBuilder()
                             .setEndOffset(startOffset)
                             .build());
                     return tasks.requireOwnStore("leave out lost records");
@@ -190,13 +190,13 @@ final class PartitionSalvage {
             long startOffset = Math.max(
                     needed.startOffset(),
                     i == 0 ? 0 : remote.get(i - 1).extent().nextOffset());
-            return damage(needed)
-                    .thenCompose(damage -> damage.isEmpty()
+            return findCorruption(needed)
+                    .thenCompose(corruption -> corruption.isEmpty()
                             ? CompletableFuture.completedFuture(null)
                             : replaceSegment(
                                             remote.get(i),
                                             needed,
-                                            needed.lost(damage.get()).toBuilder()
+                                            needed.lost(corruption.get()).toBuilder()
                                                     .setStartOffset(startOffset)
                                                     .build())
                                     .thenApply(replacement -> segments.set(i, replacement)));
@@ -222,10 +222,10 @@ final class PartitionSalvage {
     }
 
     private CompletableFuture<?> checkChunk(PartitionBackup backup, NeededObject chunk) {
-        return damage(chunk)
-                .thenCompose(damage -> damage.isEmpty()
+        return findCorruption(chunk)
+                .thenCompose(corruption -> corruption.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : rebuild(chunk, damage.get(), chunk.startOffset())
+                        : rebuild(chunk, corruption.get(), chunk.startOffset())
                                 .thenCompose(content -> tasks.requireOwnStore("replace " + chunk.key())
                                         .thenCompose(_ -> replace(backup, chunk, content))));
     }
@@ -248,18 +248,18 @@ final class PartitionSalvage {
 
     /** Returns a chunk, or empty if its records from this offset on are lost. */
     CompletableFuture<Optional<ByteString>> content(NeededObject chunk, long fromOffset) {
-        return tasks.onStore(store -> store.damage(chunk.object(), /* reads= */ true))
-                .thenCompose(damage -> damage.isPresent()
-                        ? rebuild(chunk, damage.get(), fromOffset)
+        return tasks.onStore(store -> store.findCorruption(chunk.object(), /* reads= */ true))
+                .thenCompose(corruption -> corruption.isPresent()
+                        ? rebuild(chunk, corruption.get(), fromOffset)
                         : tasks.onStore(store -> Optional.of(
                                 UnsafeByteOperations.unsafeWrap(StoredObjects.read(store.source(), chunk.object())))));
     }
 
-    private CompletableFuture<Optional<ByteString>> rebuild(NeededObject chunk, String damage, long fromOffset) {
+    private CompletableFuture<Optional<ByteString>> rebuild(NeededObject chunk, String corruption, long fromOffset) {
         return tasks.onStore(store -> new ObjectRebuild(store.source()).content(chunk))
                 .thenCompose(content -> Futures.of(() -> {
                     if (content.isEmpty()) {
-                        salvage.lose(chunk.lost(damage).toBuilder()
+                        salvage.lose(chunk.lost(corruption).toBuilder()
                                 .setStartOffset(fromOffset)
                                 .build());
                     }
@@ -274,7 +274,7 @@ final class PartitionSalvage {
                 .setPartition(partition.id().partition())
                 .setStartOffset(startOffset)
                 .setEndOffset(endOffset)
-                .setCause(startOffset < endOffset() ? descriptionDamage.orElse(cause) : cause)
+                .setCause(startOffset < endOffset() ? descriptionCorruption.orElse(cause) : cause)
                 .build();
         if (request.getPartial() || startOffset < endOffset()) {
             salvage.record(gap);
@@ -289,19 +289,19 @@ final class PartitionSalvage {
                 + " are aborted, because the store lacks the entries that may have had their markers");
     }
 
-    private CompletableFuture<Optional<String>> damage(NeededObject needed) {
-        return tasks.onStore(store -> store.damage(needed.object(), salvage.readsAll()))
-                .thenCompose(damage -> {
+    private CompletableFuture<Optional<String>> findCorruption(NeededObject needed) {
+        return tasks.onStore(store -> store.findCorruption(needed.object(), salvage.readsAll()))
+                .thenCompose(corruption -> {
                     salvage.onChecked(needed.object().getSizeBytes());
-                    if (damage.isEmpty() || !request.getDryRun() || request.getPartial()) {
-                        return CompletableFuture.completedFuture(damage);
+                    if (corruption.isEmpty() || !request.getDryRun() || request.getPartial()) {
+                        return CompletableFuture.completedFuture(corruption);
                     }
-                    return tasks.onStore(store -> store.damage(needed.object(), /* reads= */ false))
+                    return tasks.onStore(store -> store.findCorruption(needed.object(), /* reads= */ false))
                             .thenApply(absence -> {
                                 if (absence.isEmpty()) {
-                                    salvage.onCorrupt(damage.get());
+                                    salvage.onCorrupt(corruption.get());
                                 }
-                                return damage;
+                                return corruption;
                             });
                 });
     }

@@ -56,7 +56,7 @@ final class RestoreRunner implements JobRunner {
                 ? Failure.of(
                         failure.reason(),
                         failure.message()
-                                + "; the backup is damaged or has been deleted. Choose another backup or,"
+                                + "; the backup is corrupt or has been deleted. Choose another backup or,"
                                 + " unless its .contents or .metadata object is lost, add --partial to restore what survives")
                 : failure;
     }

@@ -37,14 +37,14 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
         try {
             return writes ? StoredObjects.write(own, key, content) : StoredObjects.describe(key, content);
         } catch (ObjectStoreException e) {
-            throw e.isDamage()
+            throw e.isMissingOrCorrupt()
                     ? new ObjectStoreException(
-                            ObjectStoreException.Kind.UNAVAILABLE, "the object store damaged the upload of " + key, e)
+                            ObjectStoreException.Kind.UNAVAILABLE, "the object store corrupted the upload of " + key, e)
                     : e;
         }
     }
 
-    /** Stages a damaged segment if chunks have all its entries. */
+    /** Stages a corrupt segment if chunks have all its entries. */
     Optional<StoredObject> rebuildSegment(String name, StoredObject segment) throws IOException {
         Optional<ObjectStore.Content> content = new SegmentRebuild(source).content(segment);
         StoredObject staged =
@@ -56,20 +56,20 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
     }
 
     /** Returns what is wrong with an object of the backup, unless another attempt or its second copy is intact. */
-    Optional<String> damage(StoredObject object, boolean reads) throws IOException {
-        Optional<String> damage = Optional.empty();
+    Optional<String> findCorruption(StoredObject object, boolean reads) throws IOException {
+        Optional<String> corruption = Optional.empty();
         for (StoredObject copy : StoredObjects.copies(object)) {
-            if (StoredObjects.damage(source, copy, reads).isEmpty()) {
+            if (StoredObjects.findCorruption(source, copy, reads).isEmpty()) {
                 return Optional.empty();
             }
             requireReadable();
-            Optional<String> again = StoredObjects.damage(source, copy, reads);
+            Optional<String> again = StoredObjects.findCorruption(source, copy, reads);
             if (again.isEmpty()) {
                 return again;
             }
-            damage = damage.or(() -> again);
+            corruption = corruption.or(() -> again);
         }
-        return damage;
+        return corruption;
     }
 
     /** Fails if the whole backup is gone or the store serves no downloads, so that no object is given up for that. */
@@ -77,7 +77,7 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
         var _ = StoredObjects.read(source, root);
     }
 
-    /** Copies a tiered object, and rebuilds an index that is damaged. Keeps an intact copy. */
+    /** Copies a tiered object, and rebuilds an index that is corrupt. Keeps an intact copy. */
     void copy(StoredObject from, StoredObject to) throws IOException {
         if (StoredObjects.isIntact(own, to)) {
             return;
@@ -106,7 +106,7 @@ record RestoreStore(ObjectStore source, ObjectStore own, String staging, boolean
         if (!StoredObjects.isIntact(own, to)) {
             StoredObjects.verify(of(from), from);
             throw new ObjectStoreException(
-                    ObjectStoreException.Kind.UNAVAILABLE, "the object store has damaged the copy " + to.getKey());
+                    ObjectStoreException.Kind.UNAVAILABLE, "the object store has corrupted the copy " + to.getKey());
         }
     }
 }

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The first step of a restore: checks its objects, rebuilds or leaves out the damaged ones, and checks that the brokers
+ * The first step of a restore: checks its objects, rebuilds or leaves out the corrupt ones, and checks that the brokers
  * can hold the result. It changes no metadata. Control thread only, and for one use.
  */
 final class Salvage {
@@ -92,7 +92,8 @@ final class Salvage {
     }
 
     /**
-     * Damage that a dry run has found only by its download, so that the restore itself would not rebuild the object.
+     * Corruption that a dry run has found only by its download, so that the restore itself would not rebuild the
+     * object.
      */
     Optional<String> corruption() {
         return corruption;
@@ -136,13 +137,13 @@ final class Salvage {
         return tasks.forEach(
                 objects,
                 RestoreTasks.PARALLELISM,
-                object -> tasks.onStore(store -> store.damage(object, readsAll()))
-                        .thenCompose(damage -> Futures.of(() -> {
-                            if (damage.isPresent()) {
-                                lose(NeededObject.ofCluster(object).lost(content + ": " + damage.get()));
+                object -> tasks.onStore(store -> store.findCorruption(object, readsAll()))
+                        .thenCompose(corruption -> Futures.of(() -> {
+                            if (corruption.isPresent()) {
+                                lose(NeededObject.ofCluster(object).lost(content + ": " + corruption.get()));
                                 lostRows.add(object);
                             }
-                            return damage;
+                            return corruption;
                         })));
     }
 

@@ -34,8 +34,8 @@ final class TieredContinuation {
             long lastIndex,
             List<TransactionReplay.Event> events) {}
 
-    /** @param damage why a segment with the offset is unusable, or empty */
-    private record Choice(Optional<Scanned> best, String damage, long damagedEndOffset) {}
+    /** @param corruption why a segment with the offset is unusable, or empty */
+    private record Choice(Optional<Scanned> best, String corruption, long corruptEndOffset) {}
 
     private final PartitionSalvage salvage;
     private final RestoreTasks tasks;
@@ -146,27 +146,28 @@ final class TieredContinuation {
     private Choice choose(RestoreStore store, List<NeededObject> candidates, long from, int minTerm)
             throws IOException {
         List<Scanned> usable = new ArrayList<>();
-        String damage = "";
-        long damagedEndOffset = from;
+        String corruption = "";
+        long corruptEndOffset = from;
         for (NeededObject candidate : candidates) {
             try {
                 scan(store, candidate.object(), from)
                         .filter(one -> one.firstTerm >= minTerm)
                         .ifPresent(usable::add);
             } catch (ObjectStoreException e) {
-                Optional<String> confirmed =
-                        e.isDamage() ? store.damage(candidate.object(), /* reads= */ true) : Optional.empty();
-                damage = confirmed.orElseThrow(() -> new ObjectStoreException(
+                Optional<String> confirmed = e.isMissingOrCorrupt()
+                        ? store.findCorruption(candidate.object(), /* reads= */ true)
+                        : Optional.empty();
+                corruption = confirmed.orElseThrow(() -> new ObjectStoreException(
                         ObjectStoreException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e));
-                damagedEndOffset = Math.max(damagedEndOffset, candidate.endOffset());
+                corruptEndOffset = Math.max(corruptEndOffset, candidate.endOffset());
             }
         }
         return new Choice(
                 usable.stream()
                         .max(Comparator.comparingInt(Scanned::lastTerm)
                                 .thenComparingLong(one -> one.source.nextOffset())),
-                damage,
-                damagedEndOffset);
+                corruption,
+                corruptEndOffset);
     }
 
     /** Returns empty if the segment contradicts the backup. */
@@ -221,8 +222,8 @@ final class TieredContinuation {
                 .mapToLong(NeededObject::startOffset)
                 .filter(start -> start > from)
                 .min()
-                .orElse(Math.max(choice.damagedEndOffset, salvage.endOffset()));
-        String cause = choice.damage.isEmpty() ? "the store has no segment with these records" : choice.damage;
+                .orElse(Math.max(choice.corruptEndOffset, salvage.endOffset()));
+        String cause = choice.corruption.isEmpty() ? "the store has no segment with these records" : choice.corruption;
         if (endOffset <= from || !salvage.mayPassGap(from, endOffset, cause)) {
             return CompletableFuture.completedFuture(false);
         }

@@ -15,7 +15,7 @@ final class HaltHistory {
             List.of(Duration.ofSeconds(1), Duration.ofSeconds(3), Duration.ofSeconds(9));
 
     /** The wait before a replica that may not be rebuilt is reopened once more. */
-    private static final Duration REFUSED_DELAY = Duration.ofMinutes(1);
+    private static final Duration REJECTED_DELAY = Duration.ofMinutes(1);
 
     private static final int MAX_CAUSE_CHARS = 500;
 
@@ -48,8 +48,8 @@ final class HaltHistory {
     }
 
     /** The partition may have no other way back to a majority, and the cause may have passed. */
-    void onRebuildRefused(long nowNanos) {
-        if (nowNanos - lastHaltNanos >= REFUSED_DELAY.toNanos()) {
+    void onRebuildRejected(long nowNanos) {
+        if (nowNanos - lastHaltNanos >= REJECTED_DELAY.toNanos()) {
             reopens = Math.min(reopens, REOPEN_DELAYS.size() - 1);
         }
     }

@@ -295,7 +295,7 @@ public final class HaltRecovery {
         PartitionAssignment assignment = current.partition(replica.group);
         RebuildPeers others = peers;
         if (others == null || assignment == null || !dependencies.isCaughtUp().getAsBoolean()) {
-            refuse(replica, "this broker has not caught up with the metadata log");
+            reject(replica, "this broker has not caught up with the metadata log");
             return;
         }
 
@@ -321,19 +321,19 @@ public final class HaltRecovery {
         }
         String reason = outcomes.isEmpty() ? "it is the only replica" : "the other replicas have no leader";
         for (Outcome outcome : outcomes) {
-            if (outcome instanceof Outcome.Refused(String refusal)) {
-                reason = refusal;
+            if (outcome instanceof Outcome.Rejected(String rejection)) {
+                reason = rejection;
             }
         }
-        refuse(replica, reason);
+        reject(replica, reason);
     }
 
-    private void refuse(Replica replica, String reason) {
+    private void reject(Replica replica, String reason) {
         String remedy = replica.log == null
                 ? "unless a majority of other replicas can return, stop this broker and declare it lost with"
                         + " `balsa cluster recover`"
                 : "it is reopened every minute instead, so keep its files and correct the cause";
-        replica.history.onRebuildRefused(dependencies.clock().nanos());
+        replica.history.onRebuildRejected(dependencies.clock().nanos());
         report(replica, "it is not rebuilt while " + reason + "; " + remedy);
         retryAfter(replica, RETRY);
     }

@@ -52,7 +52,7 @@ public record RebuildPeers(ReplicaId self, PeerCalls peers) {
     private static ReleaseReplicaResponse encode(Outcome outcome) {
         return ReleaseReplicaResponse.newBuilder()
                 .setReleased(outcome instanceof Outcome.Released)
-                .setRefusal(outcome instanceof Outcome.Refused(String reason) ? reason : "")
+                .setRejection(outcome instanceof Outcome.Rejected(String reason) ? reason : "")
                 .build();
     }
 
@@ -60,6 +60,8 @@ public record RebuildPeers(ReplicaId self, PeerCalls peers) {
         if (response.getReleased()) {
             return new Outcome.Released();
         }
-        return response.getRefusal().isEmpty() ? new Outcome.NotLeader() : new Outcome.Refused(response.getRefusal());
+        return response.getRejection().isEmpty()
+                ? new Outcome.NotLeader()
+                : new Outcome.Rejected(response.getRejection());
     }
 }

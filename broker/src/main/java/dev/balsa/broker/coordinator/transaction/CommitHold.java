@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the commit decisions of one leader term while a backup takes its cut. Delayed commands still count toward the
- * coordinator's limit of pending requests. Event loop only.
+ * Delays the commit decisions of one leader term while a backup takes its consistent cut. Delayed commands still count
+ * toward the coordinator's limit of pending requests. Event loop only.
  */
 final class CommitHold {
     private final String cutId;
@@ -98,7 +98,7 @@ final class CommitHold {
     static FailureException broken() {
         return Failure.of(
                         ErrorReason.NO_LEADER,
-                        "a transaction coordinator resumed its commits before the backup had its cut; retry")
+                        "a transaction coordinator resumed its commits before the backup had its consistent cut; retry")
                 .toException();
     }
 }

@@ -218,7 +218,7 @@ final class TransactionDecider {
         return new Next(next);
     }
 
-    /** Answers for a transaction that has already ended, without touching a later one. */
+    /** Responds to a request for a transaction that has already ended, without touching a later one. */
     private TransactionReply endAgain(TransactionalId id, TransactionRequest.End end, OptionalLong spare)
             throws FailureException {
         Ended ended = id.ended();

@@ -151,7 +151,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         endHold();
         CommitHold started = new CommitHold(cutId, deadlineNanos);
         hold = started;
-        // Has no effect. Unlike a read, it is answered only after all earlier decisions are applied.
+        // Has no effect. Unlike a read, it completes only after all earlier decisions are applied.
         var barrier =
                 new TransactionCommand(new TransactionRequest.TimeOut("", 0), OptionalLong.empty(), 0, deadlineNanos);
         CompletableFuture<Void> drained = barrier.reply().thenCompose(_ -> {

@@ -14,7 +14,7 @@ import org.pcollections.TreePSet;
  * @param producer names the open or next transaction
  * @param transactionNumber of the latest transaction that has begun
  * @param updatedAtMs milliseconds since the epoch; never decreases
- * @param ended the latest ended transaction, kept to answer retries
+ * @param ended the latest ended transaction, kept to respond to retries
  * @param markers of ended transactions, oldest first, until all their participants have confirmed them
  */
 public record TransactionalId(

@@ -40,7 +40,7 @@ public record CallOrigin(String host, String listener, String clientId) {
         return KEY.get();
     }
 
-    /** Returns an origin whose client id is cut to the length that quotas use. */
+    /** Returns an origin whose client id is truncated to the length that quotas use. */
     public static CallOrigin of(String host, String listener, String clientId) {
         return new CallOrigin(host, listener, shortened(clientId));
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /**
- * Detects stalled threads and disks: it keeps one probe in flight for each and reports the age of the unanswered ones.
+ * Detects stalled threads and disks: it keeps one probe in flight for each and reports the age of the pending ones.
  * Call {@link #poll} from one thread; the other methods are thread-safe.
  */
 public final class Watchdog implements MetricSource {
@@ -37,10 +37,10 @@ public final class Watchdog implements MetricSource {
 
     public Watchdog(List<Probe> probes, MonotonicClock clock) {
         this.clock = clock;
-        attempts = probes.stream().map(Watchdog::answered).toList();
+        attempts = probes.stream().map(Watchdog::completed).toList();
     }
 
-    /** Repeats each probe that has been answered. */
+    /** Repeats each probe that has completed. */
     public void poll() {
         attempts = attempts.stream()
                 .map(last -> last.response().isDone() ? start(last.probe()) : last)
@@ -52,11 +52,11 @@ public final class Watchdog implements MetricSource {
             return new Attempt(probe, clock.nanos(), probe.start().get());
         } catch (RejectedExecutionException _) {
             // The broker is shutting down.
-            return answered(probe);
+            return completed(probe);
         }
     }
 
-    private static Attempt answered(Probe probe) {
+    private static Attempt completed(Probe probe) {
         return new Attempt(probe, 0, CompletableFuture.completedFuture(null));
     }
 

@@ -492,7 +492,7 @@ public final class ReadPath {
         long compactedOffset = log.compacted().endOffset();
         inBackground(
                 coldReads.forOffset(log, request.offset()),
-                () -> readInTurn(request.offset(), scanBytes),
+                () -> readWithPermit(request.offset(), scanBytes),
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
@@ -516,7 +516,7 @@ public final class ReadPath {
     }
 
     /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
-    private Optional<StoredEntries> readInTurn(long offset, int scanBytes) throws IOException {
+    private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
         StoredEntries entries = log.readFromOffset(offset, scanBytes);
         if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();
@@ -528,7 +528,7 @@ public final class ReadPath {
     /** Only the first batch can exceed what a request has asked for. */
     private static boolean isLarge(StoredEntries entries) {
         return !entries.list().isEmpty()
-                && entries.list().getFirst().payload().remaining() > LargeReadTurn.MAX_REGULAR_BYTES;
+                && entries.list().getFirst().payload().remaining() > LargeReadPermit.MAX_REGULAR_BYTES;
     }
 
     /** Checks again, because the process may have been paused during the read. */

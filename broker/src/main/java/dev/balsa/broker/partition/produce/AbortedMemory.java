@@ -18,7 +18,7 @@ public final class AbortedMemory {
 
     /** One partition cannot take the whole budget. */
     private static final int PARTITION_DIVISOR = 4;
-    /** Partitions with less are never refused, so that they do not suffer for the others. */
+    /** Partitions with less are never rejected, so that they do not suffer for the others. */
     private static final int GUARANTEED_DIVISOR = 1 << 14;
 
     private final long limitBytes;

@@ -18,6 +18,6 @@ public interface Registration {
          */
         record Registered(long transactionNumber, long sinceIndex) implements Outcome {}
 
-        record Refused(Failure failure) implements Outcome {}
+        record Rejected(Failure failure) implements Outcome {}
     }
 }

@@ -90,7 +90,7 @@ final class TransactionGate {
             return WAIT;
         }
         return switch (outcome.join()) {
-            case Registration.Outcome.Refused(Failure failure) -> reject(batch, state, failure);
+            case Registration.Outcome.Rejected(Failure failure) -> reject(batch, state, failure);
             case Registration.Outcome.Registered registered -> decideFirst(batch, state, registered);
         };
     }

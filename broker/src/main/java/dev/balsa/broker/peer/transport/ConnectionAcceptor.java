@@ -1,8 +1,8 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.proto.internal.v1.LaneRequest;
-import dev.balsa.proto.internal.v1.LaneResponse;
+import dev.balsa.proto.internal.v1.ConnectRequest;
+import dev.balsa.proto.internal.v1.ConnectResponse;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
 import dev.balsa.raft.runtime.PeerListener;
 import io.grpc.BindableService;
@@ -39,7 +39,7 @@ final class ConnectionAcceptor implements BindableService {
 
     @Override
     public ServerServiceDefinition bindService() {
-        MethodDescriptor<LaneRequest, LaneResponse> method = PeerServiceGrpc.getLaneMethod();
+        MethodDescriptor<ConnectRequest, ConnectResponse> method = PeerServiceGrpc.getConnectMethod();
         return ServerServiceDefinition.builder(ServiceDescriptor.newBuilder(PeerServiceGrpc.SERVICE_NAME)
                         .addMethod(method)
                         .build())
@@ -95,8 +95,8 @@ final class ConnectionAcceptor implements BindableService {
         connections.values().forEach(connection -> connection.close(stopping()));
     }
 
-    private StreamObserver<LaneRequest> open(StreamObserver<LaneResponse> responses) {
-        ServerCallStreamObserver<LaneResponse> call = (ServerCallStreamObserver<LaneResponse>) responses;
+    private StreamObserver<ConnectRequest> open(StreamObserver<ConnectResponse> responses) {
+        ServerCallStreamObserver<ConnectResponse> call = (ServerCallStreamObserver<ConnectResponse>) responses;
         InboundConnection connection = new InboundConnection(call, this);
         call.disableAutoRequest();
         call.setOnCancelHandler(() -> onClosed(connection));

@@ -6,7 +6,7 @@ import dev.balsa.broker.replication.leadership.ElectionCauses;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.proto.internal.v1.EntryPart;
-import dev.balsa.proto.internal.v1.LeadershipClaim;
+import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * messages; all other access is confined to the connection's serial tasks.
  */
 final class FrameQueue {
-    private static final int MAX_CLAIMS_PER_FRAME = 4096;
+    private static final int MAX_ANNOUNCEMENTS_PER_FRAME = 4096;
 
     /** The default queue holds two large entries, whatever their size, and has room for others beside them. */
     private static final int MAX_CHARGED_BYTES = 12 << 20;
@@ -40,7 +40,7 @@ final class FrameQueue {
     private final AtomicInteger reservedLargeEntries = new AtomicInteger();
     private final AtomicLong reservedBytes = new AtomicLong();
     private final ArrayDeque<GroupMessage> messages = new ArrayDeque<>();
-    private final SortedSet<RaftGroupId> claims = new TreeSet<>();
+    private final SortedSet<RaftGroupId> announcements = new TreeSet<>();
     /** How much of the first message's large entry has been sent. */
     private int sentEntryBytes;
 
@@ -106,12 +106,12 @@ final class FrameQueue {
         messages.addAll(batch);
     }
 
-    void claim(Collection<RaftGroupId> groups) {
-        claims.addAll(groups);
+    void announce(Collection<RaftGroupId> groups) {
+        announcements.addAll(groups);
     }
 
     boolean isEmpty() {
-        return messages.isEmpty() && claims.isEmpty();
+        return messages.isEmpty() && announcements.isEmpty();
     }
 
     /** @return the number of dropped messages */
@@ -120,7 +120,7 @@ final class FrameQueue {
         messages.forEach(this::release);
         sentEntryBytes = 0;
         messages.clear();
-        claims.clear();
+        announcements.clear();
         return count;
     }
 
@@ -154,9 +154,9 @@ final class FrameQueue {
             release(message);
             bytes += size;
         }
-        Iterator<RaftGroupId> waiting = claims.iterator();
-        while (waiting.hasNext() && frame.getClaimsCount() < MAX_CLAIMS_PER_FRAME) {
-            addClaim(frame, waiting.next());
+        Iterator<RaftGroupId> waiting = announcements.iterator();
+        while (waiting.hasNext() && frame.getAnnouncementsCount() < MAX_ANNOUNCEMENTS_PER_FRAME) {
+            addAnnouncement(frame, waiting.next());
             waiting.remove();
         }
         return frame.build();
@@ -169,11 +169,11 @@ final class FrameQueue {
         return EntryPart.newBuilder().setEntryBytes(entry.sizeBytes()).setData(data);
     }
 
-    /** Reads the current leadership, so that a claim is skipped if leadership was lost while it was queued. */
-    private void addClaim(PeerFrame.Builder frame, RaftGroupId group) {
+    /** Reads the current leadership, so that an announcement is skipped if leadership was lost while it was queued. */
+    private void addAnnouncement(PeerFrame.Builder frame, RaftGroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership != null && leadership.brokerId() == selfId) {
-            frame.addClaims(LeadershipClaim.newBuilder()
+            frame.addAnnouncements(LeadershipAnnouncement.newBuilder()
                     .setGroupId(group.value())
                     .setTerm(leadership.term())
                     .setCause(ElectionCauses.encode(leadership.reason()))

@@ -19,8 +19,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries Raft messages and leadership claims between brokers over gRPC. Maintains a control and a data connection to
- * every peer, reconnecting indefinitely.
+ * Carries Raft messages and leadership announcements between brokers over gRPC. Maintains a control and a data
+ * connection to every peer, reconnecting indefinitely.
  *
  * <p>Create the transport, then the Raft host; pass the host to {@link #start} and register the returned service on the
  * peer listener.
@@ -181,8 +181,8 @@ public final class GrpcPeerTransport implements PeerTransport {
     private void onLeaderChange(RaftGroupId group) {
         Leadership leadership = dependencies.leaderships().leadership(group);
         if (leadership != null && leadership.brokerId() == dependencies.self().brokerId()) {
-            List<RaftGroupId> claims = List.of(group);
-            links.values().forEach(link -> link.claim(claims));
+            List<RaftGroupId> announcements = List.of(group);
+            links.values().forEach(link -> link.announce(announcements));
         }
     }
 }

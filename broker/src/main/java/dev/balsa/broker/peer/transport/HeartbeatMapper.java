@@ -34,19 +34,19 @@ final class HeartbeatMapper {
     boolean add(GroupMessage message) {
         if (message.message() instanceof RaftMessage.Heartbeat heartbeat) {
             batchFor(message.to().incarnation())
-                    .addAsked(message.group().value())
-                    .addAsked(heartbeat.term())
-                    .addAsked(heartbeat.round())
-                    .addAsked(heartbeat.commitIndex());
+                    .addRequests(message.group().value())
+                    .addRequests(heartbeat.term())
+                    .addRequests(heartbeat.round())
+                    .addRequests(heartbeat.commitIndex());
             return true;
         }
         if (message.message() instanceof RaftMessage.HeartbeatResponse response) {
             batchFor(message.to().incarnation())
-                    .addAnswered(message.group().value())
-                    .addAnswered(response.term())
-                    .addAnswered(response.round())
-                    .addAnswered(response.durableIndex())
-                    .addAnswered(response.disk().code() | (response.hasReaders() ? HAS_READERS_BIT : 0));
+                    .addResponses(message.group().value())
+                    .addResponses(response.term())
+                    .addResponses(response.round())
+                    .addResponses(response.durableIndex())
+                    .addResponses(response.disk().code() | (response.hasReaders() ? HAS_READERS_BIT : 0));
             return true;
         }
         return false;
@@ -70,24 +70,24 @@ final class HeartbeatMapper {
      */
     static void fromWire(Heartbeats wire, ReplicaId from, int selfBrokerId, List<GroupMessage> messages)
             throws MalformedFrameException {
-        if (wire.getAskedCount() % REQUEST_FIELDS != 0 || wire.getAnsweredCount() % RESPONSE_FIELDS != 0) {
-            throw new MalformedFrameException(
-                    wire.getAskedCount() + " and " + wire.getAnsweredCount() + " are invalid heartbeat array lengths");
+        if (wire.getRequestsCount() % REQUEST_FIELDS != 0 || wire.getResponsesCount() % RESPONSE_FIELDS != 0) {
+            throw new MalformedFrameException(wire.getRequestsCount() + " and " + wire.getResponsesCount()
+                    + " are invalid heartbeat array lengths");
         }
         ReplicaId to = new ReplicaId(selfBrokerId, Ids.uuid(wire.getToIncarnation()));
-        for (int i = 0; i < wire.getAskedCount(); i += REQUEST_FIELDS) {
-            RaftMessage heartbeat =
-                    new RaftMessage.Heartbeat(toInt(wire.getAsked(i + 1)), wire.getAsked(i + 2), wire.getAsked(i + 3));
-            messages.add(new GroupMessage(group(wire.getAsked(i)), from, to, heartbeat));
+        for (int i = 0; i < wire.getRequestsCount(); i += REQUEST_FIELDS) {
+            RaftMessage heartbeat = new RaftMessage.Heartbeat(
+                    toInt(wire.getRequests(i + 1)), wire.getRequests(i + 2), wire.getRequests(i + 3));
+            messages.add(new GroupMessage(group(wire.getRequests(i)), from, to, heartbeat));
         }
-        for (int i = 0; i < wire.getAnsweredCount(); i += RESPONSE_FIELDS) {
+        for (int i = 0; i < wire.getResponsesCount(); i += RESPONSE_FIELDS) {
             RaftMessage response = new RaftMessage.HeartbeatResponse(
-                    toInt(wire.getAnswered(i + 1)),
-                    wire.getAnswered(i + 2),
-                    wire.getAnswered(i + 3),
-                    DiskState.ofCode(toInt(wire.getAnswered(i + 4)) & ~HAS_READERS_BIT),
-                    (wire.getAnswered(i + 4) & HAS_READERS_BIT) != 0);
-            messages.add(new GroupMessage(group(wire.getAnswered(i)), from, to, response));
+                    toInt(wire.getResponses(i + 1)),
+                    wire.getResponses(i + 2),
+                    wire.getResponses(i + 3),
+                    DiskState.ofCode(toInt(wire.getResponses(i + 4)) & ~HAS_READERS_BIT),
+                    (wire.getResponses(i + 4) & HAS_READERS_BIT) != 0);
+            messages.add(new GroupMessage(group(wire.getResponses(i)), from, to, response));
         }
     }
 

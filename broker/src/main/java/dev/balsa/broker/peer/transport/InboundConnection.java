@@ -2,10 +2,10 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.replication.leadership.ElectionCauses;
 import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.proto.internal.v1.ConnectRequest;
+import dev.balsa.proto.internal.v1.ConnectResponse;
 import dev.balsa.proto.internal.v1.Heartbeats;
-import dev.balsa.proto.internal.v1.LaneRequest;
-import dev.balsa.proto.internal.v1.LaneResponse;
-import dev.balsa.proto.internal.v1.LeadershipClaim;
+import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.RaftGroupId;
@@ -22,16 +22,16 @@ import org.jspecify.annotations.Nullable;
  * The receiving end of a peer connection. Runs on a network thread, so it only decodes and enqueues. Applies
  * backpressure by requesting another frame only after the Raft groups have consumed one.
  */
-final class InboundConnection implements StreamObserver<LaneRequest> {
+final class InboundConnection implements StreamObserver<ConnectRequest> {
     private static final System.Logger LOG = System.getLogger(InboundConnection.class.getName());
 
-    private final ServerCallStreamObserver<LaneResponse> call;
+    private final ServerCallStreamObserver<ConnectResponse> call;
     private final ConnectionAcceptor acceptor;
     private final EntryAssembler largeEntries;
     private @Nullable PeerIdentity peer;
     private boolean isClosed;
 
-    InboundConnection(ServerCallStreamObserver<LaneResponse> call, ConnectionAcceptor acceptor) {
+    InboundConnection(ServerCallStreamObserver<ConnectResponse> call, ConnectionAcceptor acceptor) {
         this.call = call;
         this.acceptor = acceptor;
         this.largeEntries = new EntryAssembler(acceptor::hasCapacityForLargeEntry);
@@ -43,7 +43,7 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
     }
 
     @Override
-    public synchronized void onNext(LaneRequest request) {
+    public synchronized void onNext(ConnectRequest request) {
         if (isClosed) {
             return;
         }
@@ -91,7 +91,7 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
 
     private void onHello(PeerHello hello) {
         Status rejection = PeerHandshake.validate(hello, acceptor.self());
-        ConnectionType type = ConnectionType.ofCode(hello.getLane());
+        ConnectionType type = ConnectionType.ofCode(hello.getConnectionType());
         if (rejection != null || type == null) {
             acceptor.counters().rejectedHandshakes.increment();
             reject(rejection == null ? Status.INVALID_ARGUMENT : rejection);
@@ -103,7 +103,7 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
         }
         PeerIdentity sender = PeerHandshake.identity(hello);
         peer = sender;
-        call.onNext(LaneResponse.newBuilder()
+        call.onNext(ConnectResponse.newBuilder()
                 .setHello(acceptor.admission().stamp(PeerHandshake.hello(acceptor.self(), type)))
                 .build());
         int requests = type == ConnectionType.DATA
@@ -127,15 +127,15 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
             reject(Status.DATA_LOSS.withDescription("corrupt frame: " + e.getMessage()));
             return;
         }
-        for (LeadershipClaim claim : frame.getClaimsList()) {
+        for (LeadershipAnnouncement announcement : frame.getAnnouncementsList()) {
             acceptor.leaderships()
                     .announce(
-                            new RaftGroupId(claim.getGroupId()),
+                            new RaftGroupId(announcement.getGroupId()),
                             new Leadership(
-                                    claim.getTerm(),
+                                    announcement.getTerm(),
                                     sender.brokerId(),
-                                    claim.getOutOfSyncList(),
-                                    ElectionCauses.decode(claim.getCause())));
+                                    announcement.getOutOfSyncList(),
+                                    ElectionCauses.decode(announcement.getCause())));
         }
         if (messages.isEmpty()) {
             call.request(1);
@@ -145,10 +145,10 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
     }
 
     private List<GroupMessage> decode(PeerFrame frame, PeerIdentity sender) throws MalformedFrameException {
-        for (LeadershipClaim claim : frame.getClaimsList()) {
-            if (claim.getGroupId() < 0 || claim.getTerm() < 1) {
-                throw new MalformedFrameException(
-                        "invalid leadership claim for group " + claim.getGroupId() + " in term " + claim.getTerm());
+        for (LeadershipAnnouncement announcement : frame.getAnnouncementsList()) {
+            if (announcement.getGroupId() < 0 || announcement.getTerm() < 1) {
+                throw new MalformedFrameException("invalid leadership announcement for group "
+                        + announcement.getGroupId() + " in term " + announcement.getTerm());
             }
         }
         List<GroupMessage> messages = new ArrayList<>(frame.getMessagesCount());

@@ -131,12 +131,12 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /**
      * Announces that this broker leads the groups. Skipped while disconnected, since each new connection sends all
-     * claims.
+     * announcements.
      */
-    void claim(Collection<RaftGroupId> groups) {
+    void announce(Collection<RaftGroupId> groups) {
         tasks.execute(() -> {
             if (state == State.UP) {
-                queue.claim(groups);
+                queue.announce(groups);
                 drainQueue();
             }
         });
@@ -272,7 +272,7 @@ final class OutboundConnection implements PeerStream.Listener {
         lastSentNanos = dependencies.clock().nanos();
         LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
         if (type == ConnectionType.CONTROL) {
-            queue.claim(dependencies.leaderships().ownClaims().keySet());
+            queue.announce(dependencies.leaderships().ownLeaderships().keySet());
         }
         listener.onConnected(this);
         drainQueue();

@@ -18,7 +18,7 @@ final class PeerHandshake {
                 .setClusterId(self.clusterId())
                 .setBrokerId(self.brokerId())
                 .setIncarnation(Ids.toMessage(self.incarnation()))
-                .setLane(type.code())
+                .setConnectionType(type.code())
                 .setProtocolVersion(ProtocolVersions.SUPPORTED.min())
                 .setMaxProtocolVersion(ProtocolVersions.SUPPORTED.max())
                 .build();
@@ -38,9 +38,9 @@ final class PeerHandshake {
             return Status.FAILED_PRECONDITION.withDescription("broker id " + self.brokerId()
                     + " is this broker's own: give the other broker another id, or correct its peer address");
         }
-        if (ConnectionType.ofCode(hello.getLane()) == null) {
-            return Status.FAILED_PRECONDITION.withDescription(
-                    "connection type " + hello.getLane() + " is unknown: the brokers run incompatible versions");
+        if (ConnectionType.ofCode(hello.getConnectionType()) == null) {
+            return Status.FAILED_PRECONDITION.withDescription("connection type " + hello.getConnectionType()
+                    + " is unknown: the brokers run incompatible versions");
         }
         return null;
     }

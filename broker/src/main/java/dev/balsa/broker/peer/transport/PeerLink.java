@@ -109,8 +109,8 @@ final class PeerLink implements OutboundConnection.Listener {
         isDropUnreported.set(true);
     }
 
-    void claim(Collection<RaftGroupId> groups) {
-        control.claim(groups);
+    void announce(Collection<RaftGroupId> groups) {
+        control.announce(groups);
     }
 
     void retryNow() {

@@ -70,7 +70,7 @@ public final class PeerListeners {
 
     private static final class NonBlockingOnEventLoop implements ServerCallExecutorSupplier {
         private static final String RAFT_STREAM_METHOD =
-                PeerServiceGrpc.getLaneMethod().getFullMethodName();
+                PeerServiceGrpc.getConnectMethod().getFullMethodName();
         private static final String HEARTBEAT_METHOD =
                 ControllerServiceGrpc.getBrokerHeartbeatMethod().getFullMethodName();
 

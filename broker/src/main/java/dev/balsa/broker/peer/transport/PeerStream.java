@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.proto.internal.v1.LaneRequest;
-import dev.balsa.proto.internal.v1.LaneResponse;
+import dev.balsa.proto.internal.v1.ConnectRequest;
+import dev.balsa.proto.internal.v1.ConnectResponse;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
@@ -12,9 +12,9 @@ import io.grpc.stub.ClientResponseObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection attempt: a dedicated channel with a single {@code Lane} RPC. A reused channel would apply gRPC's own
- * reconnect backoff of a second or more, whereas a new one connects immediately and reports failure. Not thread-safe;
- * callbacks run on network threads.
+ * One connection attempt: a dedicated channel with a single {@code Connect} RPC. A reused channel would apply gRPC's
+ * own reconnect backoff of a second or more, whereas a new one connects immediately and reports failure. Not
+ * thread-safe; callbacks run on network threads.
  */
 final class PeerStream {
     /** Receives stream events, of which {@link #onClosed} is the last. */
@@ -31,7 +31,7 @@ final class PeerStream {
 
     private final ManagedChannel channel;
     private final Listener listener;
-    private @Nullable ClientCallStreamObserver<LaneRequest> requests;
+    private @Nullable ClientCallStreamObserver<ConnectRequest> requests;
 
     PeerStream(ManagedChannel channel, Listener listener) {
         this.channel = channel;
@@ -42,10 +42,10 @@ final class PeerStream {
         Responses responses = new Responses();
         PeerServiceGrpc.newStub(channel)
                 .withOnReadyThreshold(ON_READY_THRESHOLD_BYTES)
-                .lane(responses);
+                .connect(responses);
         requests = responses.requests;
         if (requests != null) {
-            requests.onNext(LaneRequest.newBuilder().setHello(hello).build());
+            requests.onNext(ConnectRequest.newBuilder().setHello(hello).build());
         }
     }
 
@@ -55,7 +55,7 @@ final class PeerStream {
 
     void send(PeerFrame frame) {
         if (requests != null) {
-            requests.onNext(LaneRequest.newBuilder().setFrame(frame).build());
+            requests.onNext(ConnectRequest.newBuilder().setFrame(frame).build());
         }
     }
 
@@ -66,17 +66,17 @@ final class PeerStream {
         channel.shutdownNow();
     }
 
-    private final class Responses implements ClientResponseObserver<LaneRequest, LaneResponse> {
-        private @Nullable ClientCallStreamObserver<LaneRequest> requests;
+    private final class Responses implements ClientResponseObserver<ConnectRequest, ConnectResponse> {
+        private @Nullable ClientCallStreamObserver<ConnectRequest> requests;
 
         @Override
-        public void beforeStart(ClientCallStreamObserver<LaneRequest> stream) {
+        public void beforeStart(ClientCallStreamObserver<ConnectRequest> stream) {
             requests = stream;
             stream.setOnReadyHandler(() -> listener.onWritable(PeerStream.this));
         }
 
         @Override
-        public void onNext(LaneResponse response) {
+        public void onNext(ConnectResponse response) {
             listener.onHello(PeerStream.this, response.getHello());
         }
 

@@ -170,7 +170,7 @@ final class Acknowledgements {
                         "the group does not allow renewing locks; set its option share.renew.acknowledge.enable=true"));
             }
         }
-        var share = QueueRequest.acknowledge(
+        var queueRequest = QueueRequest.acknowledge(
                 queue.id(),
                 StateQuota.of(shared.quotas(), access.context()).caller("", false),
                 items.stream().map(Item::ack).toList());
@@ -178,7 +178,7 @@ final class Acknowledgements {
                 items,
                 shared.within(
                                 timeoutNanos.getAsLong(),
-                                PartitionQueues.of(replica).share(share))
+                                PartitionQueues.of(replica).acknowledgeAndAcquire(queueRequest))
                         .thenAccept(result -> {
                             onLock(result.lockMs());
                             for (int i = 0; i < items.size(); i++) {

@@ -15,14 +15,14 @@ final class DeadLetterHeaders {
 
     private DeadLetterHeaders() {}
 
-    static List<BatchRecord.Header> of(DeadLetter letter) {
+    static List<BatchRecord.Header> of(DeadLetter deadLetter) {
         return List.of(
-                header(TOPIC, letter.source().topic()),
-                header(PARTITION, letter.source().partition()),
-                header(PREFIX + "offset", letter.offset()),
-                header(GROUP, letter.group()),
-                header(PREFIX + "delivery.count", letter.deliveryCount()),
-                header(PREFIX + "message", letter.cause()));
+                header(TOPIC, deadLetter.source().topic()),
+                header(PARTITION, deadLetter.source().partition()),
+                header(PREFIX + "offset", deadLetter.offset()),
+                header(GROUP, deadLetter.group()),
+                header(PREFIX + "delivery.count", deadLetter.deliveryCount()),
+                header(PREFIX + "message", deadLetter.cause()));
     }
 
     private static BatchRecord.Header header(String key, Object value) {
@@ -34,8 +34,8 @@ final class DeadLetterHeaders {
     }
 
     /** Returns the last value of a header, or an empty string. */
-    static String value(Record letter, String key) {
-        return letter.getHeadersList().reversed().stream()
+    static String value(Record deadLetter, String key) {
+        return deadLetter.getHeadersList().reversed().stream()
                 .filter(header -> header.getKey().equals(key))
                 .map(header -> header.getValue().toStringUtf8())
                 .findFirst()

@@ -52,13 +52,13 @@ public final class DeadLetterWriter implements DeadLetterSink {
 
     private record Key(String group, PartitionId source, String topic) {}
 
-    private record Pending(DeadLetter letter, CompletableFuture<Void> written) {
+    private record Pending(DeadLetter deadLetter, CompletableFuture<Void> written) {
         int addedBytes() {
-            return (int) RecordPacker.maxBytes(DeadLetterHeaders.of(letter));
+            return (int) RecordBatcher.maxBytes(DeadLetterHeaders.of(deadLetter));
         }
 
         long maxBytes() {
-            return (long) RecordPacker.FRAMING_BYTES + letter.sizeBytes() + addedBytes();
+            return (long) RecordBatcher.FRAMING_BYTES + deadLetter.sizeBytes() + addedBytes();
         }
     }
 
@@ -87,56 +87,57 @@ public final class DeadLetterWriter implements DeadLetterSink {
     }
 
     @Override
-    public CompletableFuture<Void> write(DeadLetter letter) {
-        var key = new Key(letter.group(), letter.source(), letter.topic());
+    public CompletableFuture<Void> write(DeadLetter deadLetter) {
+        var key = new Key(deadLetter.group(), deadLetter.source(), deadLetter.topic());
         CompletableFuture<Void> written = new CompletableFuture<>();
-        if (add(key, new Pending(letter, written))) {
+        if (add(key, new Pending(deadLetter, written))) {
             executor.execute(() -> flush(key, take(key)));
         }
-        return written.exceptionallyCompose(thrown -> Futures.failed(explain(letter, Futures.failure(thrown))));
+        return written.exceptionallyCompose(thrown -> Futures.failed(explain(deadLetter, Futures.failure(thrown))));
     }
 
-    /** Returns whether the letter is the first of its key. */
-    private synchronized boolean add(Key key, Pending letter) {
-        List<Pending> letters = pending.computeIfAbsent(key, _ -> new ArrayList<>());
-        letters.add(letter);
-        return letters.size() == 1;
+    /** Returns whether the dead letter is the first of its key. */
+    private synchronized boolean add(Key key, Pending deadLetter) {
+        List<Pending> deadLetters = pending.computeIfAbsent(key, _ -> new ArrayList<>());
+        deadLetters.add(deadLetter);
+        return deadLetters.size() == 1;
     }
 
     private synchronized List<Pending> take(Key key) {
         return Objects.requireNonNull(pending.remove(key));
     }
 
-    private void flush(Key key, List<Pending> letters) {
+    private void flush(Key key, List<Pending> deadLetters) {
         try {
             var origin = new Origin(key.group(), key.source().topic());
             var _ = rights.authorize(origin, key.topic());
             var target = new PartitionId(
                     key.topic(), key.source().partition() % shared.router().partitionCount(key.topic()));
-            RecordPacker packer = shared.packer(target);
-            for (List<Pending> batch : packer.divide(letters, Pending::maxBytes)) {
-                var _ = send(origin, target, packer, batch).whenComplete((_, thrown) -> {
-                    for (Pending letter : batch) {
+            RecordBatcher batcher = shared.batcher(target);
+            for (List<Pending> batch : batcher.divide(deadLetters, Pending::maxBytes)) {
+                var _ = send(origin, target, batcher, batch).whenComplete((_, thrown) -> {
+                    for (Pending deadLetter : batch) {
                         if (thrown == null) {
-                            letter.written().complete(null);
+                            deadLetter.written().complete(null);
                         } else {
-                            letter.written().completeExceptionally(thrown);
+                            deadLetter.written().completeExceptionally(thrown);
                         }
                     }
                 });
             }
         } catch (FailureException | RuntimeException e) {
-            letters.forEach(letter -> letter.written().completeExceptionally(e));
+            deadLetters.forEach(deadLetter -> deadLetter.written().completeExceptionally(e));
         }
     }
 
-    private CompletableFuture<?> send(Origin origin, PartitionId target, RecordPacker packer, List<Pending> letters) {
-        long sizeBytes = letters.stream().mapToLong(Pending::maxBytes).sum();
+    private CompletableFuture<?> send(
+            Origin origin, PartitionId target, RecordBatcher batcher, List<Pending> deadLetters) {
+        long sizeBytes = deadLetters.stream().mapToLong(Pending::maxBytes).sum();
         if (!budget.tryAcquire(share, sizeBytes)) {
             return Futures.failed(Failures.throttled("this broker has too many batches in flight; wait for them"));
         }
-        int allowanceBytes = letters.getFirst().addedBytes();
-        return Futures.of(() -> packer.encode(copies(letters)))
+        int allowanceBytes = deadLetters.getFirst().addedBytes();
+        return Futures.of(() -> batcher.encode(copies(deadLetters)))
                 .thenCompose(batch -> shared.router().route(target) instanceof PartitionRouter.Target.Remote remote
                         ? shared.peers()
                                 .appendDeadLetters(remote.leader().leaderId(), origin, target, batch, allowanceBytes)
@@ -146,19 +147,19 @@ public final class DeadLetterWriter implements DeadLetterSink {
     }
 
     /** Replaces the reserved headers, so that a producer cannot choose where a redrive sends its record. */
-    private static List<BatchRecord> copies(List<Pending> letters) throws FailureException {
+    private static List<BatchRecord> copies(List<Pending> deadLetters) throws FailureException {
         List<BatchRecord> copies = new ArrayList<>();
-        for (Pending pending : letters) {
+        for (Pending pending : deadLetters) {
             BatchRecord original;
             try {
-                original = pending.letter().decode();
+                original = pending.deadLetter().decode();
             } catch (InvalidBatchException e) {
                 throw Failure.of(ErrorReason.INVALID_RECORD, "the record cannot be decoded (" + e.getMessage() + ")")
                         .toException();
             }
             List<BatchRecord.Header> headers = new ArrayList<>(original.headers());
             headers.removeIf(header -> DeadLetterHeaders.isReserved(header.key()));
-            headers.addAll(DeadLetterHeaders.of(pending.letter()));
+            headers.addAll(DeadLetterHeaders.of(pending.deadLetter()));
             copies.add(new BatchRecord(
                     original.offset(), original.timestampMs(), original.key(), original.value(), headers));
         }
@@ -227,13 +228,13 @@ public final class DeadLetterWriter implements DeadLetterSink {
                 policy.compression());
     }
 
-    private static Failure explain(DeadLetter letter, Failure cause) {
-        boolean isRefused =
+    private static Failure explain(DeadLetter deadLetter, Failure cause) {
+        boolean isRejected =
                 cause.reason() == ErrorReason.RECORD_TOO_LARGE || cause.reason() == ErrorReason.INVALID_RECORD;
         return Failure.of(
                 cause.reason(),
-                "dead-letter topic " + TopicName.quoted(letter.topic()) + ": " + cause.message()
-                        + (isRefused
+                "dead-letter topic " + TopicName.quoted(deadLetter.topic()) + ": " + cause.message()
+                        + (isRejected
                                 ? "; or unset the group's dead-letter topic, which drops all unwritten dead letters"
                                 : ""));
     }

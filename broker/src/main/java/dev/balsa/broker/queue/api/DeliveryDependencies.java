@@ -54,10 +54,10 @@ public record DeliveryDependencies(
                 : target;
     }
 
-    RecordPacker packer(PartitionId target) throws FailureException {
+    RecordBatcher batcher(PartitionId target) throws FailureException {
         RaftGroupId group = router.group(target)
                 .orElseThrow(() -> Failures.unknownTopic(target.topic()).toException());
-        return new RecordPacker(producePolicies.apply(group).batchLimit(), Math.max(0, wallClock.millis()));
+        return new RecordBatcher(producePolicies.apply(group).batchLimit(), Math.max(0, wallClock.millis()));
     }
 
     Receipts receipts(String group) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call acquires from one source at a time, and sources take turns. An empty source leaves the rotation until its
  * watch fires, which all calls share, so the cost of a call does not grow with the number of idle sources. A source
- * that fails or is slow leaves it until it answers a probe.
+ * that fails or is slow leaves it until it responds to a probe.
  *
  * <p>{@link #receive} and {@link #watch} are thread-safe. Everything else runs on the serial executor.
  */

@@ -29,14 +29,14 @@ import java.util.function.Function;
 final class InterceptedShareFetch {
     private final ShareFetchApi.Dependencies dependencies;
     private final Access access;
-    private final ShareSession.Turn turn;
+    private final ShareSession.Iteration iteration;
     private final Request request;
 
     InterceptedShareFetch(
-            ShareFetchApi.Dependencies dependencies, Access access, ShareSession.Turn turn, Request request) {
+            ShareFetchApi.Dependencies dependencies, Access access, ShareSession.Iteration iteration, Request request) {
         this.dependencies = dependencies;
         this.access = access;
-        this.turn = turn;
+        this.iteration = iteration;
         this.request = request;
     }
 
@@ -47,11 +47,11 @@ final class InterceptedShareFetch {
         CompletableFuture<Response> acknowledged = endsLocks
                 ? intercept(Operation.ACKNOWLEDGE, request.acks().keySet(), this::acknowledge)
                 : acknowledge(request.acks().keySet());
-        return turn.partitions().isEmpty()
+        return iteration.partitions().isEmpty()
                 ? acknowledged
-                : acknowledged.thenCompose(
-                        first -> intercept(Operation.RECEIVE, turn.partitions().keySet(), this::receive)
-                                .thenApply(second -> merge(first, second)));
+                : acknowledged.thenCompose(first -> intercept(
+                                Operation.RECEIVE, iteration.partitions().keySet(), this::receive)
+                        .thenApply(second -> merge(first, second)));
     }
 
     private CompletableFuture<Response> acknowledge(Set<Partition> partitions) {
@@ -61,7 +61,7 @@ final class InterceptedShareFetch {
     }
 
     private CompletableFuture<Response> receive(Set<Partition> partitions) {
-        var fetched = new LinkedHashMap<>(turn.partitions());
+        var fetched = new LinkedHashMap<>(iteration.partitions());
         fetched.keySet().retainAll(partitions);
         return serve(fetched, Map.of());
     }
@@ -72,7 +72,11 @@ final class InterceptedShareFetch {
                 request.added().stream().filter(fetched::containsKey).toList();
         var part = new Request(
                 request.group(), request.member(), request.epoch(), added, List.of(), acks, request.bounds());
-        return new ShareFetch(dependencies, access, new ShareSession.Turn(turn.session(), turn.number(), fetched), part)
+        return new ShareFetch(
+                        dependencies,
+                        access,
+                        new ShareSession.Iteration(iteration.session(), iteration.number(), fetched),
+                        part)
                 .start();
     }
 

@@ -20,14 +20,16 @@ import org.jspecify.annotations.Nullable;
  * Keeps a record's last delivery apart from the records of other brokers. Kafka's consumer merges the responses of all
  * brokers into one poll, and an application often fails a whole poll because of one record.
  *
- * <p>Before a last delivery, a broker claims the member: it asks the other brokers to pause their deliveries to it, and
- * waits until the member has acknowledged what they have sent. The claim ends when the member acknowledges the last
- * delivery. Of two brokers that claim a member at once, the one with the lower id goes first. Thread-safe.
+ * <p>Before a last delivery, a broker reserves the member: it asks the other brokers to pause their deliveries to it,
+ * and waits until the member has acknowledged what they have sent. The reservation ends when the member acknowledges
+ * the last delivery. Of two brokers that reserve a member at once, the one with the lower id goes first. Thread-safe.
  */
 public final class LastDeliveries {
     private static final Duration RENEWAL = MemberPause.LEASE.dividedBy(6);
 
-    /** After this time, a claim goes on without a broker that does not respond, which would stop the partition. */
+    /**
+     * After this time, a reservation goes on without a broker that does not respond, which would stop the partition.
+     */
     private static final Duration UNREACHABLE_AFTER = Duration.ofSeconds(5);
 
     /** Calls {@link #onPause} of another broker. Every call ends within a bounded time. */
@@ -35,15 +37,15 @@ public final class LastDeliveries {
         CompletableFuture<Boolean> pause(int brokerId, MemberPause request);
     }
 
-    /** This broker's claim on a member. The enclosing object guards its fields. */
-    static final class Claim {
+    /** This broker's reservation of a member. The enclosing object guards its fields. */
+    static final class Reservation {
         private final ShareSession session;
         private final long startNanos;
         private final Set<Integer> pausedBrokers = new TreeSet<>();
         private long endNanos;
         private boolean isDelivered;
 
-        private Claim(ShareSession session, long startNanos) {
+        private Reservation(ShareSession session, long startNanos) {
             this.session = session;
             this.startNanos = startNanos;
         }
@@ -57,7 +59,7 @@ public final class LastDeliveries {
     private final MemberPauses pauses;
 
     /** At most one for each session. */
-    private final Map<ShareMember, Claim> claims = new HashMap<>();
+    private final Map<ShareMember, Reservation> reservations = new HashMap<>();
 
     private long sequence;
     private boolean isSweeping;
@@ -99,40 +101,42 @@ public final class LastDeliveries {
 
     /** Whether deliveries to the member are paused, because a last delivery is pending or in flight. */
     synchronized boolean isPaused(ShareMember member) {
-        Claim claim = claims.get(member);
-        return pauses.isPaused(member) || (claim != null && claim.isDelivered);
+        Reservation reservation = reservations.get(member);
+        return pauses.isPaused(member) || (reservation != null && reservation.isDelivered);
     }
 
     /**
-     * Claims the member, and completes with the claim if the last delivery may be sent now, or with null. The claim
-     * outlasts the request in either case, since the other brokers would otherwise keep a slow consumer busy forever.
+     * Reserves the member, and completes with the reservation if the last delivery may be sent now, or with null. The
+     * reservation outlasts the request in either case, since the other brokers would otherwise keep a slow consumer
+     * busy forever.
      *
      * @param brokers the other leaders of the group's partitions
      * @param lockMs the longest that the member can take to acknowledge their records
      */
-    synchronized CompletableFuture<@Nullable Claim> claim(ShareSession session, Set<Integer> brokers, int lockMs) {
-        if (isPaused(session.member()) || !session.claimSchedule().mayClaim(clock.nanos())) {
+    synchronized CompletableFuture<@Nullable Reservation> reserve(
+            ShareSession session, Set<Integer> brokers, int lockMs) {
+        if (isPaused(session.member()) || !session.reservationSchedule().mayReserve(clock.nanos())) {
             return CompletableFuture.completedFuture(null);
         }
-        Claim existing = claims.get(session.member());
-        Claim claim = existing != null && existing.session == session ? existing : begin(session);
-        claim.endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(lockMs) + MemberPause.LEASE.toNanos();
-        claim.pausedBrokers.addAll(brokers);
-        return pause(claim, brokers)
-                .thenApply(areReady -> areReady && !session.mayHaveUnpolledRecords(clock.nanos()) ? claim : null);
+        Reservation existing = reservations.get(session.member());
+        Reservation reservation = existing != null && existing.session == session ? existing : begin(session);
+        reservation.endNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(lockMs) + MemberPause.LEASE.toNanos();
+        reservation.pausedBrokers.addAll(brokers);
+        return pause(reservation, brokers)
+                .thenApply(areReady -> areReady && !session.mayHaveUnpolledRecords(clock.nanos()) ? reservation : null);
     }
 
-    private Claim begin(ShareSession session) {
+    private Reservation begin(ShareSession session) {
         abandon(session.member());
-        Claim claim = new Claim(session, clock.nanos());
-        scheduleRenewal(claim);
-        claims.put(session.member(), claim);
-        return claim;
+        Reservation reservation = new Reservation(session, clock.nanos());
+        scheduleRenewal(reservation);
+        reservations.put(session.member(), reservation);
+        return reservation;
     }
 
-    private CompletableFuture<Boolean> pause(Claim claim, Set<Integer> brokers) {
-        var request = new MemberPause(claim.session.member(), brokerId, ++sequence, true);
-        boolean skipsUnreachable = clock.nanos() - claim.startNanos >= UNREACHABLE_AFTER.toNanos();
+    private CompletableFuture<Boolean> pause(Reservation reservation, Set<Integer> brokers) {
+        var request = new MemberPause(reservation.session.member(), brokerId, ++sequence, true);
+        boolean skipsUnreachable = clock.nanos() - reservation.startNanos >= UNREACHABLE_AFTER.toNanos();
         List<CompletableFuture<Boolean>> responses = new ArrayList<>();
         for (int broker : brokers) {
             responses.add(Futures.attempt(() -> peers.pause(broker, request)).exceptionally(_ -> skipsUnreachable));
@@ -140,65 +144,72 @@ public final class LastDeliveries {
         return Futures.all(responses).thenApply(areReady -> !areReady.contains(false));
     }
 
-    private void scheduleRenewal(Claim claim) {
-        timer.schedule(() -> renew(claim), RENEWAL.toNanos());
+    private void scheduleRenewal(Reservation reservation) {
+        timer.schedule(() -> renew(reservation), RENEWAL.toNanos());
     }
 
-    private synchronized void renew(Claim claim) {
-        ShareMember member = claim.session.member();
-        if (claims.get(member) != claim) {
+    private synchronized void renew(Reservation reservation) {
+        ShareMember member = reservation.session.member();
+        if (reservations.get(member) != reservation) {
             return;
         }
-        if (sessions.find(member) != claim.session || clock.nanos() - claim.endNanos >= 0 || isAcknowledged(claim)) {
-            end(claim);
+        if (sessions.find(member) != reservation.session
+                || clock.nanos() - reservation.endNanos >= 0
+                || isAcknowledged(reservation)) {
+            end(reservation);
         } else {
-            var _ = pause(claim, claim.pausedBrokers);
-            scheduleRenewal(claim);
+            var _ = pause(reservation, reservation.pausedBrokers);
+            scheduleRenewal(reservation);
         }
     }
 
-    private boolean isAcknowledged(Claim claim) {
-        return claim.isDelivered && !claim.session.mayHaveUnpolledRecords(clock.nanos());
+    private boolean isAcknowledged(Reservation reservation) {
+        return reservation.isDelivered && !reservation.session.mayHaveUnpolledRecords(clock.nanos());
     }
 
     /**
      * Hands records to a session, unless a pause has begun since they were acquired.
      *
-     * @param claim needed if the records are a last delivery
+     * @param reservation needed if the records are a last delivery
      * @param toSession returns whether the session has taken them
      */
-    synchronized boolean deliver(ShareMember member, @Nullable Claim claim, BooleanSupplier toSession) {
-        if (isPaused(member) || (claim != null && claims.get(member) != claim) || !toSession.getAsBoolean()) {
+    synchronized boolean deliver(ShareMember member, @Nullable Reservation reservation, BooleanSupplier toSession) {
+        if (isPaused(member)
+                || (reservation != null && reservations.get(member) != reservation)
+                || !toSession.getAsBoolean()) {
             return false;
         }
-        if (claim != null) {
-            claim.isDelivered = true;
+        if (reservation != null) {
+            reservation.isDelivered = true;
         }
         return true;
     }
 
-    /** Ends the claim if the member's latest request has acknowledged the last delivery, or has closed the session. */
+    /**
+     * Ends the reservation if the member's latest request has acknowledged the last delivery, or has closed the
+     * session.
+     */
     synchronized void onRequest(ShareMember member) {
-        Claim claim = claims.get(member);
-        if (claim != null && (isAcknowledged(claim) || sessions.find(member) != claim.session)) {
-            end(claim);
+        Reservation reservation = reservations.get(member);
+        if (reservation != null && (isAcknowledged(reservation) || sessions.find(member) != reservation.session)) {
+            end(reservation);
         }
     }
 
-    /** Ends the claim, unless its last delivery is with the member. */
+    /** Ends the reservation, unless its last delivery is with the member. */
     synchronized void abandon(ShareMember member) {
-        Claim claim = claims.get(member);
-        if (claim != null && !claim.isDelivered) {
-            end(claim);
+        Reservation reservation = reservations.get(member);
+        if (reservation != null && !reservation.isDelivered) {
+            end(reservation);
         }
     }
 
     /** If a request is lost, the pause ends with its lease. */
-    private void end(Claim claim) {
-        claims.remove(claim.session.member());
-        claim.session.claimSchedule().onClaimEnded(claim.startNanos, clock.nanos());
-        var request = new MemberPause(claim.session.member(), brokerId, ++sequence, false);
-        for (int broker : claim.pausedBrokers) {
+    private void end(Reservation reservation) {
+        reservations.remove(reservation.session.member());
+        reservation.session.reservationSchedule().onReservationEnded(reservation.startNanos, clock.nanos());
+        var request = new MemberPause(reservation.session.member(), brokerId, ++sequence, false);
+        for (int broker : reservation.pausedBrokers) {
             var _ = Futures.attempt(() -> peers.pause(broker, request));
         }
     }

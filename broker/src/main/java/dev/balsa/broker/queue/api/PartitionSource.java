@@ -46,7 +46,9 @@ record PartitionSource(DeliveryDependencies shared, long queueId, Receipts recei
                 demand.maxRecords(),
                 demand.maxBytes(),
                 QueueRequest.Mode.UNCOMPRESSED);
-        return PartitionQueues.of(replica).share(request).thenCompose(result -> respond(result, demand));
+        return PartitionQueues.of(replica)
+                .acknowledgeAndAcquire(request)
+                .thenCompose(result -> respond(result, demand));
     }
 
     private CompletableFuture<ReceiveResponse> respond(QueueResult result, Demand demand) {

@@ -223,28 +223,28 @@ public final class QueueAdminApi {
                     .thenCompose(_ -> withQueues(
                             request.getGroup(),
                             request.getTopic(),
-                            (image, queues) -> requireNoUnwrittenLetters(context, image, queues)
+                            (image, queues) -> requireNoUnwrittenDeadLetters(context, image, queues)
                                     .thenCompose(_ -> resolver.delete(queues))))
                     .thenApply(_ -> DeleteQueueResponse.getDefaultInstance());
         });
     }
 
     /** An unavailable partition does not block the deletion. Its next leader logs the offsets of such records. */
-    private CompletableFuture<Void> requireNoUnwrittenLetters(
+    private CompletableFuture<Void> requireNoUnwrittenDeadLetters(
             RequestContext context, MetadataImage image, List<QueueImage> queues) {
         List<QueueImage> withTopic = queues.stream()
                 .filter(queue ->
                         !QueueOptions.of(image, queue).deadLetterTopic().isEmpty())
                 .toList();
         return withCounts(context, image, withTopic, /* isDetailed= */ false).thenCompose(described -> {
-            long letters = described.stream()
+            long unwritten = described.stream()
                     .mapToLong(queue -> queue.getCounts().getDeadLettering())
                     .sum();
-            return letters == 0
+            return unwritten == 0
                     ? CompletableFuture.completedFuture(null)
                     : Futures.failed(Failure.of(
                             ErrorReason.GROUP_NOT_EMPTY,
-                            "the group has " + letters + " unwritten dead letters; `balsa queue describe` shows why."
+                            "the group has " + unwritten + " unwritten dead letters; `balsa queue describe` shows why."
                                     + " To drop them, unset the group option errors.deadletterqueue.topic.name"));
         });
     }

@@ -80,7 +80,7 @@ final class QueueRoute {
         return partitions.watch(TimeUnit.MILLISECONDS.toNanos(waitMs));
     }
 
-    /** Acquires from one partition, out of turn. */
+    /** Acquires from one partition, outside the rotation. */
     CompletableFuture<ReceiveResponse> acquire(int partition, Demand demand, boolean forwards) {
         return switch (route(partition)) {
             case PartitionRouter.Target.Local(PartitionReplica replica) ->

@@ -57,46 +57,46 @@ final class RedriveStep {
         this.counts = counts;
     }
 
-    /** Completes with whether any letter was finished. */
-    CompletableFuture<Boolean> run(List<Delivery> letters, long endOffset, RedriveApi.Producer producer) {
-        // Stale metadata must not make a letter look forged.
+    /** Completes with whether any dead letter was finished. */
+    CompletableFuture<Boolean> run(List<Delivery> deadLetters, long endOffset, RedriveApi.Producer producer) {
+        // Stale metadata must not make a dead letter look forged.
         return shared.resolver()
                 .catchUp()
                 .thenComposeAsync(
-                        image -> Futures.attempt(() -> produce(byOrigin(image, letters, endOffset), producer)),
+                        image -> Futures.attempt(() -> produce(byOrigin(image, deadLetters, endOffset), producer)),
                         shared.encoding().forConnectionOf(context.memory()))
                 .exceptionally(thrown -> {
                     failure = Futures.failure(thrown);
                     return null;
                 })
-                .thenCompose(_ -> settle(letters))
+                .thenCompose(_ -> settle(deadLetters))
                 .thenCompose(_ -> failure == null
                         ? CompletableFuture.completedFuture(!finishedReceipts.isEmpty())
                         : Futures.failed(failure));
     }
 
-    private Map<PartitionId, List<Delivery>> byOrigin(MetadataImage image, List<Delivery> letters, long endOffset) {
+    private Map<PartitionId, List<Delivery>> byOrigin(MetadataImage image, List<Delivery> deadLetters, long endOffset) {
         Map<PartitionId, List<Delivery>> origins = new LinkedHashMap<>();
-        for (Delivery letter : letters) {
-            if (letter.getRecord().getOffset() >= endOffset) {
+        for (Delivery deadLetter : deadLetters) {
+            if (deadLetter.getRecord().getOffset() >= endOffset) {
                 break;
             }
-            String name = DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.TOPIC);
-            String partition = DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.PARTITION);
-            if (!DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.GROUP)
+            String name = DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.TOPIC);
+            String partition = DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.PARTITION);
+            if (!DeadLetterHeaders.value(deadLetter.getRecord(), DeadLetterHeaders.GROUP)
                             .equals(route.group())
                     || !mayBeSource(name)
                     || !partition.matches("[0-9]{1,9}")) {
-                finishedReceipts.add(letter.getReceipt());
+                finishedReceipts.add(deadLetter.getReceipt());
                 counts.setSkipped(counts.getSkipped() + 1);
                 continue;
             }
             TopicImage topic = image.topic(name);
             Failure obstacle = obstacle(image, name, topic);
             if (obstacle != null) {
-                // The error suggests a reset, so the earlier letters must be sent first.
+                // The error suggests a reset, so the earlier dead letters must be sent first.
                 if (origins.isEmpty()) {
-                    onRefused(letter, obstacle);
+                    onRejected(deadLetter, obstacle);
                 }
                 break;
             }
@@ -105,7 +105,7 @@ final class RedriveStep {
                     name,
                     Integer.parseInt(partition)
                             % Objects.requireNonNull(topic).partitions().size());
-            origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(letter);
+            origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(deadLetter);
         }
         return origins;
     }
@@ -143,13 +143,13 @@ final class RedriveStep {
         ProduceRequest.Builder request = ProduceRequest.newBuilder().setAcks(AckLevel.ACK_LEVEL_QUORUM);
         List<List<Delivery>> batches = new ArrayList<>();
         for (var origin : origins.entrySet()) {
-            RecordPacker packer = shared.packer(origin.getKey());
+            RecordBatcher batcher = shared.batcher(origin.getKey());
             for (List<Delivery> batch :
-                    packer.divide(origin.getValue(), letter -> RecordPacker.maxBytes(original(letter)))) {
+                    batcher.divide(origin.getValue(), deadLetter -> RecordBatcher.maxBytes(original(deadLetter)))) {
                 batches.add(batch);
                 request.addWritesBuilder()
                         .setTarget(CommonMessages.target(origin.getKey()))
-                        .setEncodedBatch(UnsafeByteOperations.unsafeWrap(packer.encode(
+                        .setEncodedBatch(UnsafeByteOperations.unsafeWrap(batcher.encode(
                                 batch.stream().map(RedriveStep::original).toList())));
             }
         }
@@ -159,16 +159,16 @@ final class RedriveStep {
                 results.get(i)
                         .match(
                                 _ -> {
-                                    batch.forEach(letter -> finishedReceipts.add(letter.getReceipt()));
+                                    batch.forEach(deadLetter -> finishedReceipts.add(deadLetter.getReceipt()));
                                     counts.setRedriven(counts.getRedriven() + batch.size());
                                 },
-                                cause -> onRefused(batch.getFirst(), cause));
+                                cause -> onRejected(batch.getFirst(), cause));
             }
         });
     }
 
-    private static BatchRecord original(Delivery letter) {
-        Record record = letter.getRecord();
+    private static BatchRecord original(Delivery deadLetter) {
+        Record record = deadLetter.getRecord();
         return new BatchRecord(
                 record.getOffset(),
                 record.getTimestampMs(),
@@ -182,7 +182,7 @@ final class RedriveStep {
                         .toList());
     }
 
-    private void onRefused(Delivery first, Failure cause) {
+    private void onRejected(Delivery first, Failure cause) {
         if (failure == null) {
             failure = Failure.of(
                     cause.reason(),
@@ -195,15 +195,15 @@ final class RedriveStep {
         }
     }
 
-    private CompletableFuture<Void> settle(List<Delivery> letters) {
+    private CompletableFuture<Void> settle(List<Delivery> deadLetters) {
         AcknowledgeRequest.Builder request = AcknowledgeRequest.newBuilder().setGroup(route.group());
         finishedReceipts.forEach(receipt -> request.addAcknowledgementsBuilder()
                 .setReceipt(receipt)
                 .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT));
-        List<Delivery> others = letters.stream()
-                .filter(letter -> !finishedReceipts.contains(letter.getReceipt()))
+        List<Delivery> others = deadLetters.stream()
+                .filter(deadLetter -> !finishedReceipts.contains(deadLetter.getReceipt()))
                 .toList();
-        // If the retries fail, the letters stay locked for the group's lock duration, and are then sent again.
+        // If the retries fail, the dead letters stay locked for the group's lock duration, and are then sent again.
         return shared.within(
                 context.timeoutNanos(),
                 CompletableFuture.allOf(queues.acknowledgeOwn(context, request.build()), route.giveBack(others)));

@@ -100,7 +100,7 @@ final class ShareFetch {
 
     private final ShareFetchApi.Dependencies dependencies;
     private final Access access;
-    private final ShareSession.Turn turn;
+    private final ShareSession.Iteration iteration;
     private final ShareFetchApi.Request request;
     private final Quotas.Meter meter;
     private final StateQuota stateQuota;
@@ -118,7 +118,7 @@ final class ShareFetch {
     private final List<Future<?>> timers = new ArrayList<>();
     private @Nullable AccessWatch accessWatch;
     /** Allows the current round to acquire a last delivery. */
-    private LastDeliveries.@Nullable Claim claim;
+    private LastDeliveries.@Nullable Reservation reservation;
 
     private int nextCall;
     private int acquisitions;
@@ -129,21 +129,21 @@ final class ShareFetch {
     private boolean isWaitTimed;
     private boolean awaitsQuota;
     private boolean isFetching;
-    private boolean needsClaim;
+    private boolean needsReservation;
     private boolean awaitsOtherBrokers;
 
     ShareFetch(
             ShareFetchApi.Dependencies dependencies,
             Access access,
-            ShareSession.Turn turn,
+            ShareSession.Iteration iteration,
             ShareFetchApi.Request request) {
         this.dependencies = dependencies;
         this.access = access;
-        this.turn = turn;
+        this.iteration = iteration;
         this.request = request;
         this.meter = dependencies.quotas().meter(access.context(), Quota.Direction.FETCH);
         this.stateQuota = StateQuota.of(dependencies.quotas(), access.context());
-        this.caller = stateQuota.caller(turn.session().holder(), false);
+        this.caller = stateQuota.caller(iteration.session().holder(), false);
         this.startNanos = dependencies.clock().nanos();
     }
 
@@ -154,7 +154,7 @@ final class ShareFetch {
                     TimeUnit.MILLISECONDS.toNanos(request.bounds().maxWaitMs() + COMMIT_TIMEOUT_MS));
             request.added().forEach(partition -> part(partition).isNamed = true);
             request.acks().forEach((partition, acks) -> addAcks(part(partition), acks));
-            if (!turn.partitions().isEmpty()) {
+            if (!iteration.partitions().isEmpty()) {
                 startFetching();
             }
             for (Part part : parts.values()) {
@@ -205,9 +205,9 @@ final class ShareFetch {
 
     private void startFetching() {
         isFetching = true;
-        turn.partitions().forEach((partition, supply) -> part(partition).supply = supply);
+        iteration.partitions().forEach((partition, supply) -> part(partition).supply = supply);
         mayWait = request.bounds().maxWaitMs() > 0 && parts.values().stream().allMatch(part -> part.target != null);
-        for (Partition partition : turn.partitions().keySet()) {
+        for (Partition partition : iteration.partitions().keySet()) {
             Part part = part(partition);
             if (mayWait && part.supply == Supply.NONE && part.unsentAcks.isEmpty()) {
                 watch(part);
@@ -271,37 +271,37 @@ final class ShareFetch {
 
     private void expect(Part part, Supply supply) {
         part.supply = supply;
-        turn.session().expect(part.id, supply);
+        iteration.session().expect(part.id, supply);
     }
 
     private void startRound() {
         if (acquisitions > 0 || awaitsQuota || awaitsOtherBrokers || ready.isEmpty()) {
             return;
         }
-        if (!turn.isCurrent()) {
+        if (!iteration.isCurrent()) {
             stopFetching();
             return;
         }
-        if (dependencies.lastDeliveries().isPaused(turn.session().member())) {
+        if (dependencies.lastDeliveries().isPaused(iteration.session().member())) {
             retryLater();
-        } else if (needsClaim) {
-            claimMember();
+        } else if (needsReservation) {
+            reserveMember();
         } else {
             acquire(null);
         }
     }
 
-    private void claimMember() {
+    private void reserveMember() {
         awaitsOtherBrokers = true;
-        var claimed = dependencies
+        var reserved = dependencies
                 .lastDeliveries()
-                .claim(turn.session(), SharePartition.otherLeaders(dependencies, request.group()), lockMs);
-        when(claimed, (granted, _) -> {
+                .reserve(iteration.session(), SharePartition.otherLeaders(dependencies, request.group()), lockMs);
+        when(reserved, (granted, _) -> {
             awaitsOtherBrokers = false;
             if (granted == null) {
                 retryLater();
             } else if (!ready.isEmpty()) {
-                needsClaim = false;
+                needsReservation = false;
                 acquire(granted);
             }
         });
@@ -319,11 +319,11 @@ final class ShareFetch {
         }
     }
 
-    private void acquire(LastDeliveries.@Nullable Claim granted) {
-        claim = granted;
+    private void acquire(LastDeliveries.@Nullable Reservation granted) {
+        reservation = granted;
         QueueRequest.Caller acquirer = granted == null
                         && ShareWait.mayUseOtherBrokers(
-                                turn, dependencies.metadata().image())
+                                iteration, dependencies.metadata().image())
                 ? caller.deferringLast()
                 : caller;
         ShareFetchApi.Bounds bounds = request.bounds();
@@ -348,7 +348,7 @@ final class ShareFetch {
 
     private void call(Part part, QueueRequest sent) {
         part.unsentAcks = List.of();
-        CompletableFuture<QueueResult> call = part.target().queues().share(sent);
+        CompletableFuture<QueueResult> call = part.target().queues().acknowledgeAndAcquire(sent);
         int number = nextCall++;
         calls.put(number, call);
         when(call, (result, thrown) -> {
@@ -381,7 +381,7 @@ final class ShareFetch {
     /** The partition gets a round to itself, also in later requests, so that the others cannot starve it. */
     private void onDeferred(Part part) {
         expect(part, Supply.BACKLOG);
-        needsClaim = true;
+        needsReservation = true;
         if (isFetching) {
             ready.addFirst(part);
         }
@@ -466,9 +466,13 @@ final class ShareFetch {
 
     private void advance() {
         startRound();
-        if (!turn.partitions().isEmpty() && ready.isEmpty() && acquisitions == 0 && !needsClaim && !hasLastDelivery) {
-            // Another member may have got the last delivery for which this one was claimed.
-            dependencies.lastDeliveries().abandon(turn.session().member());
+        if (!iteration.partitions().isEmpty()
+                && ready.isEmpty()
+                && acquisitions == 0
+                && !needsReservation
+                && !hasLastDelivery) {
+            // Another member may have got the last delivery for which this one was reserved.
+            dependencies.lastDeliveries().abandon(iteration.session().member());
         }
         if (calls.isEmpty() && ready.isEmpty() && !mayWait) {
             respond();
@@ -479,7 +483,8 @@ final class ShareFetch {
     }
 
     private long waitNanos() {
-        return ShareWait.nanos(turn, request.bounds(), dependencies.metadata().image(), startNanos);
+        return ShareWait.nanos(
+                iteration, request.bounds(), dependencies.metadata().image(), startNanos);
     }
 
     private void respond() {
@@ -507,14 +512,14 @@ final class ShareFetch {
     }
 
     private boolean deliver(Part part) {
-        ShareSession session = turn.session();
+        ShareSession session = iteration.session();
         long nowNanos = dependencies.clock().nanos();
         return dependencies
                 .lastDeliveries()
                 .deliver(
                         session.member(),
-                        hasLastDelivery ? claim : null,
-                        () -> session.deliver(turn, part.id, part.records(), lockMs, nowNanos));
+                        hasLastDelivery ? reservation : null,
+                        () -> session.deliver(iteration, part.id, part.records(), lockMs, nowNanos));
     }
 
     private void abort(Throwable thrown) {

@@ -42,7 +42,7 @@ public final class ShareFetchApi {
     public record Partition(UUID topicId, int index) {}
 
     /**
-     * What a request may acquire. Larger values than these are cut.
+     * What a request may acquire. Larger values than these are capped.
      *
      * @param maxRecords up to 10,000; 0 acquires nothing
      * @param maxBytes up to 8 MiB; the first batch may exceed it
@@ -122,18 +122,18 @@ public final class ShareFetchApi {
         return dependencies.access().serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(request.group()));
             validate(request);
-            ShareSession.Turn turn = sessions.begin(connection, context.principal(), request);
-            dependencies.lastDeliveries().onRequest(turn.session().member());
+            ShareSession.Iteration iteration = sessions.begin(connection, context.principal(), request);
+            dependencies.lastDeliveries().onRequest(iteration.session().member());
             if (!request.forgotten().isEmpty()) {
-                // No further fetch may come that would end the claim.
-                dependencies.lastDeliveries().abandon(turn.session().member());
+                // No further fetch may come that would end the reservation.
+                dependencies.lastDeliveries().abandon(iteration.session().member());
             }
             CompletableFuture<Response> served = dependencies.interception().isEnabled()
-                    ? new InterceptedShareFetch(dependencies, access, turn, request).start()
-                    : new ShareFetch(dependencies, access, turn, request).start();
+                    ? new InterceptedShareFetch(dependencies, access, iteration, request).start()
+                    : new ShareFetch(dependencies, access, iteration, request).start();
             return request.epoch() != CLOSE
                     ? served
-                    : served.handle((_, _) -> turn.session())
+                    : served.handle((_, _) -> iteration.session())
                             .thenCompose(session -> release(session, false))
                             .thenCompose(_ -> served);
         });

@@ -28,7 +28,7 @@ final class ShareSession {
      *
      * @param partitions least recently served first
      */
-    record Turn(ShareSession session, long number, Map<Partition, Supply> partitions) {
+    record Iteration(ShareSession session, long number, Map<Partition, Supply> partitions) {
         /** False once the session is closed or a later request has superseded this one. */
         boolean isCurrent() {
             return session.isCurrent(number);
@@ -37,7 +37,7 @@ final class ShareSession {
 
     private final ShareMember member;
     private final String holder;
-    private final ClaimSchedule claimSchedule = new ClaimSchedule();
+    private final ReservationSchedule reservationSchedule = new ReservationSchedule();
     private final SequencedMap<Partition, Supply> fetched = new LinkedHashMap<>();
 
     /** The estimated unacknowledged records of each partition that has delivered any. */
@@ -47,7 +47,7 @@ final class ShareSession {
     private final Map<Partition, Long> unpolled = new HashMap<>();
 
     private long lastLockEndNanos;
-    private long turns;
+    private long iterations;
     private OptionalLong lastDeliveryNanos = OptionalLong.empty();
 
     ShareSession(ShareMember member) {
@@ -62,8 +62,8 @@ final class ShareSession {
         return member;
     }
 
-    ClaimSchedule claimSchedule() {
-        return claimSchedule;
+    ReservationSchedule reservationSchedule() {
+        return reservationSchedule;
     }
 
     String group() {
@@ -75,7 +75,7 @@ final class ShareSession {
         return holder;
     }
 
-    synchronized Turn begin(ShareFetchApi.Request request) {
+    synchronized Iteration begin(ShareFetchApi.Request request) {
         if (request.epoch() == ShareFetchApi.OPEN) {
             fetched.clear();
             unpolled.clear();
@@ -85,7 +85,8 @@ final class ShareSession {
         request.forgotten().forEach(unpolled::remove);
         held.entrySet().removeIf(entry -> entry.getValue() == 0 && !fetched.containsKey(entry.getKey()));
         request.acks().forEach((partition, acks) -> acks.match(valid -> subtract(partition, valid), _ -> {}));
-        return new Turn(this, ++turns, request.bounds().maxRecords() == 0 ? Map.of() : new LinkedHashMap<>(fetched));
+        return new Iteration(
+                this, ++iterations, request.bounds().maxRecords() == 0 ? Map.of() : new LinkedHashMap<>(fetched));
     }
 
     private void subtract(Partition partition, List<QueueAck> acks) {
@@ -98,12 +99,12 @@ final class ShareSession {
         }
     }
 
-    synchronized Turn close() {
-        return new Turn(this, ++turns, Map.of());
+    synchronized Iteration close() {
+        return new Iteration(this, ++iterations, Map.of());
     }
 
-    private synchronized boolean isCurrent(long turn) {
-        return turn == turns;
+    private synchronized boolean isCurrent(long iteration) {
+        return iteration == iterations;
     }
 
     /** The number of partitions to remember if these are added. */
@@ -122,9 +123,9 @@ final class ShareSession {
         fetched.replace(partition, supply);
     }
 
-    /** Returns false if the turn has ended, in which case the records must not be sent. */
-    synchronized boolean deliver(Turn turn, Partition partition, long records, int lockMs, long nowNanos) {
-        if (!turn.isCurrent()) {
+    /** Returns false if the iteration has ended, in which case the records must not be sent. */
+    synchronized boolean deliver(Iteration iteration, Partition partition, long records, int lockMs, long nowNanos) {
+        if (!iteration.isCurrent()) {
             return false;
         }
         fetched.putLast(partition, Objects.requireNonNull(fetched.get(partition)));

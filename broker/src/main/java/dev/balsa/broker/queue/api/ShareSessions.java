@@ -61,7 +61,7 @@ public final class ShareSessions {
     }
 
     /** Applies a request to its session. A failure changes nothing. */
-    synchronized ShareSession.Turn begin(Connection connection, Principal principal, ShareFetchApi.Request request)
+    synchronized ShareSession.Iteration begin(Connection connection, Principal principal, ShareFetchApi.Request request)
             throws FailureException {
         ShareMember key = new ShareMember(request.group(), principal.name(), request.member());
         Cached cached = sessions.get(key);
@@ -88,7 +88,7 @@ public final class ShareSessions {
     }
 
     /** A session that starts again keeps its records, and moves to the new connection before the old one is closed. */
-    private ShareSession.Turn open(
+    private ShareSession.Iteration open(
             ShareMember key, @Nullable Cached cached, Connection connection, ShareFetchApi.Request request)
             throws FailureException {
         if (connection.keys.size() >= MAX_PER_CONNECTION && !connection.keys.contains(key)) {
@@ -102,14 +102,14 @@ public final class ShareSessions {
             throw reject("this principal uses its fair share of the memory for share sessions");
         }
         Cached previous = cached == null ? new Cached(new ShareSession(key), connection, 0, 0) : cached;
-        ShareSession.Turn turn = update(key, previous, connection, request);
+        ShareSession.Iteration iteration = update(key, previous, connection, request);
         previous.owner().keys.remove(key);
         connection.keys.add(key);
-        return turn;
+        return iteration;
     }
 
-    private ShareSession.Turn update(ShareMember key, Cached previous, Connection owner, ShareFetchApi.Request request)
-            throws FailureException {
+    private ShareSession.Iteration update(
+            ShareMember key, Cached previous, Connection owner, ShareFetchApi.Request request) throws FailureException {
         ShareSession session = previous.session();
         long growthBytes = sizeBytes(session.sizeWith(request.added())) - previous.sizeBytes();
         if (growthBytes > 0
@@ -117,13 +117,13 @@ public final class ShareSessions {
                         || !principals.admits(key.principal(), growthBytes, account.freeBytes()))) {
             throw reject("this broker has no memory for further partitions of share sessions");
         }
-        ShareSession.Turn turn = session.begin(request);
+        ShareSession.Iteration iteration = session.begin(request);
         long sizeBytes = sizeBytes(session.sizeWith(List.of()));
         account.add(sizeBytes - previous.sizeBytes());
         principals.add(key.principal(), sizeBytes - previous.sizeBytes());
         int nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
         sessions.put(key, new Cached(session, owner, nextEpoch, sizeBytes));
-        return turn;
+        return iteration;
     }
 
     private static long sizeBytes(int partitions) {

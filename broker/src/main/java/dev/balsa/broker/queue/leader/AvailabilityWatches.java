@@ -8,15 +8,15 @@ final class AvailabilityWatches {
     private static final int MAX_WATCHES = 10_000;
     private static final int MIN_PURGE_SIZE = 16;
     /** How long records are left to a woken caller, which may have found others elsewhere. */
-    private static final long CLAIM_MS = 50;
+    private static final long RESERVATION_MS = 50;
 
     private record Watch(int maxRecords, CompletableFuture<Void> done) {}
 
     private final QueueClock clock;
     private final ArrayDeque<Watch> watches = new ArrayDeque<>();
     private int purgeSize = MIN_PURGE_SIZE;
-    private long claimedRecords;
-    private long claimedUntilNanos;
+    private long reservedRecords;
+    private long reservedUntilNanos;
 
     AvailabilityWatches(QueueClock clock) {
         this.clock = clock;
@@ -39,23 +39,23 @@ final class AvailabilityWatches {
     }
 
     void onAcquisition(int maxRecords) {
-        claimedRecords = Math.max(0, claimedRecords - maxRecords);
+        reservedRecords = Math.max(0, reservedRecords - maxRecords);
     }
 
     void wake(long deliverable) {
-        if (deliverable == 0 || clock.nanos() >= claimedUntilNanos) {
-            claimedRecords = 0;
+        if (deliverable == 0 || clock.nanos() >= reservedUntilNanos) {
+            reservedRecords = 0;
         }
-        while (claimedRecords < deliverable && !isEmpty()) {
+        while (reservedRecords < deliverable && !isEmpty()) {
             Watch watch = watches.remove();
-            claimedRecords = Math.min(deliverable, claimedRecords + watch.maxRecords());
-            claimedUntilNanos = clock.inMs(CLAIM_MS);
+            reservedRecords = Math.min(deliverable, reservedRecords + watch.maxRecords());
+            reservedUntilNanos = clock.inMs(RESERVATION_MS);
             watch.done().complete(null);
         }
     }
 
     long deadlineNanos() {
-        return claimedRecords == 0 || isEmpty() ? QueueClock.NEVER : claimedUntilNanos;
+        return reservedRecords == 0 || isEmpty() ? QueueClock.NEVER : reservedUntilNanos;
     }
 
     void wakeAll() {

@@ -102,7 +102,7 @@ final class BatchCache {
     private long largeBytes;
     private long readEndOffset;
     /** The size of the last read if it found no memory, so that it is not repeated in vain; otherwise 0. */
-    private long refusedBytes;
+    private long rejectedBytes;
 
     private int readsInRound;
     private boolean isBusy;
@@ -214,7 +214,7 @@ final class BatchCache {
             return;
         }
         evict(offset, 0);
-        if (!makeRoom(offset, refusedBytes)) {
+        if (!makeRoom(offset, rejectedBytes)) {
             return;
         }
         int maxBytes = offset >= readEndOffset ? READ_AHEAD_BYTES : REREAD_BYTES;
@@ -248,9 +248,9 @@ final class BatchCache {
         if (budget.isExhausted()) {
             clear();
         }
-        refusedBytes = 0;
+        rejectedBytes = 0;
         if (budget.isExhausted()) {
-            refusedBytes = bytes;
+            rejectedBytes = bytes;
             fail(offset, QueueMemory.exhausted());
             return false;
         }
@@ -359,10 +359,10 @@ final class BatchCache {
 
     private void failDecoding(long offset, Exception cause) {
         hasDecodingFailed = true;
-        if (cause instanceof FailureException refused) {
+        if (cause instanceof FailureException rejected) {
             // Queues that kept their compressed batches would wait for each other.
             clear();
-            fail(offset, refused.failure());
+            fail(offset, rejected.failure());
         } else {
             failures = LASTING_FAILURES;
             fail(offset, undecodable(cause));

@@ -35,7 +35,7 @@ final class DeadLetterPath {
     /** The default timeout of a transaction. */
     private static final long LONG_TRANSACTION_MS = 60_000;
 
-    /** The letters that one round takes from one batch. They keep it in memory even if the cache evicts it. */
+    /** The dead letters that one round takes from one batch. They keep it in memory even if the cache evicts it. */
     private record Pinned(BatchCache.Span span, List<CompletableFuture<Void>> writes) {}
 
     private record AwaitedRecord(long offset, long reportNanos) {}
@@ -186,7 +186,7 @@ final class DeadLetterPath {
     /** Hands one record to the sink, which decodes it on another thread. */
     private void write(RecordRange range, BatchCache.Span span) {
         QueuePolicy policy = working.policy();
-        var letter = new DeadLetter(
+        var deadLetter = new DeadLetter(
                 policy.deadLetterTopic(),
                 policy.group(),
                 host.partition(),
@@ -194,10 +194,10 @@ final class DeadLetterPath {
                 range.firstOffset(),
                 range.deliveryCount(),
                 ((RecordRange.DeadLettering) range.phase()).cause());
-        CompletableFuture<Void> written = host.shared().deadLetters().write(letter);
+        CompletableFuture<Void> written = host.shared().deadLetters().write(deadLetter);
         working.schedule(range, QueueClock.NEVER);
         inFlight++;
-        charge(letter.sizeBytes(), written);
+        charge(deadLetter.sizeBytes(), written);
         if (pinned == null || !pinned.span().equals(span)) {
             chargePinned();
             pinned = new Pinned(span, new ArrayList<>());
@@ -261,7 +261,7 @@ final class DeadLetterPath {
         failing.add(range.firstOffset());
         lastError = "the record at offset " + range.firstOffset() + " cannot be dead-lettered: " + error;
         working.schedule(range, clock.inMs(Backoff.exponential(MIN_RETRY_MS, MAX_RETRY_MS, pauses + 1)));
-        // The pause bounds the rate of attempts when thousands of letters fail.
+        // The pause bounds the rate of attempts when thousands of dead letters fail.
         if (clock.nanos() >= pausedUntilNanos) {
             pausedUntilNanos = clock.inMs(MIN_RETRY_MS);
             pauses++;

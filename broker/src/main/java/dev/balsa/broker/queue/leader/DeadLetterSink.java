@@ -6,10 +6,10 @@ import java.util.concurrent.CompletableFuture;
 @FunctionalInterface
 public interface DeadLetterSink {
     /**
-     * Makes one attempt, which ends within a bounded time. The caller limits the letters in flight and retries each
-     * with a backoff.
+     * Makes one attempt, which ends within a bounded time. The caller limits the dead letters in flight and retries
+     * each with a backoff.
      *
-     * @return completes on any thread once the letter is committed; the message of a failure is shown to users
+     * @return completes on any thread once the dead letter is committed; the message of a failure is shown to users
      */
-    CompletableFuture<Void> write(DeadLetter letter);
+    CompletableFuture<Void> write(DeadLetter deadLetter);
 }

@@ -20,7 +20,7 @@ public interface PartitionQueues {
      * Acknowledges and then acquires records, and completes after the commit. Does not wait for new records, and only
      * briefly for a slow read. If the call is abandoned, its acquisitions are undone.
      */
-    CompletableFuture<QueueResult> share(QueueRequest request);
+    CompletableFuture<QueueResult> acknowledgeAndAcquire(QueueRequest request);
 
     /**
      * Completes when an acquisition may return records, or the leadership or queue ends. Acquires nothing.

@@ -6,7 +6,7 @@ package dev.balsa.broker.queue.leader;
  * @param lastOffset inclusive
  * @param acquisitionId from the receipt, or {@link #BY_HOLDER}
  * @param delayMs for RELEASE: the time until the next delivery, or {@link #BACKOFF}
- * @param reason for REJECT and RELEASE: the cause that a dead letter carries; cut to 1,024 bytes
+ * @param reason for REJECT and RELEASE: the cause that a dead letter carries; truncated to 1,024 bytes
  */
 public record QueueAck(long firstOffset, long lastOffset, long acquisitionId, Type type, long delayMs, String reason) {
     /** The request's holder must hold the records. */

@@ -266,11 +266,11 @@ final class QueueDecider {
         boolean isShort = cause.length() <= SHORT_CAUSE_BYTES / 4
                 || state.causeChars() >= MAX_CAUSE_CHARS
                 || working.chargedShare().isExceeded();
-        ByteBuffer cut = ByteBuffer.allocate(isShort ? SHORT_CAUSE_BYTES : CAUSE_BYTES);
+        ByteBuffer truncated = ByteBuffer.allocate(isShort ? SHORT_CAUSE_BYTES : CAUSE_BYTES);
         // The encoder stops before the first character that does not fit.
-        StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(cause), cut, true);
-        working.put(range.in(
-                new RecordRange.DeadLettering(new String(cut.array(), 0, cut.position(), StandardCharsets.UTF_8))));
+        StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(cause), truncated, true);
+        working.put(range.in(new RecordRange.DeadLettering(
+                new String(truncated.array(), 0, truncated.position(), StandardCharsets.UTF_8))));
     }
 
     void releaseHolder(String holder) {

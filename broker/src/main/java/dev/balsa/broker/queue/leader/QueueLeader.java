@@ -198,13 +198,13 @@ final class QueueLeader {
             confirmNanos = 0;
         }
         if (isConfirmed) {
-            logUnwrittenLetters(queueId);
+            logUnwrittenDeadLetters(queueId);
             next.payload().add(queueId, new QueueChange.Drop());
         }
     }
 
     /** The topic still has the records, but nothing else tells which of them had failed. */
-    private void logUnwrittenLetters(long queueId) {
+    private void logUnwrittenDeadLetters(long queueId) {
         QueueState state = host.committed().queues().find(queueId);
         if (state != null && state.count(RecordStatus.DEAD_LETTERING) > 0) {
             LOG.warn(

@@ -67,7 +67,7 @@ final class QueueLeaderState {
         decider.takeOver(host.reads().highWatermark());
     }
 
-    void share(QueueRequest request, CompletableFuture<QueueResult> done) {
+    void acknowledgeAndAcquire(QueueRequest request, CompletableFuture<QueueResult> done) {
         submit(done, _ -> {
             // Acknowledgements never wait for a read.
             long deadlineNanos = request.acks().isEmpty() ? clock.inMs(READ_WAIT_MS) : 0;
@@ -121,11 +121,11 @@ final class QueueLeaderState {
             decider.expireBefore(host.reads().startOffset());
             QueueState state = working.state();
             long locked = state.count(RecordStatus.ACQUIRED);
-            long letters = state.count(RecordStatus.DEAD_LETTERING);
-            if (locked + letters > 0) {
+            long unwritten = state.count(RecordStatus.DEAD_LETTERING);
+            if (locked + unwritten > 0) {
                 Failure failure = Failure.of(
                         ErrorReason.GROUP_NOT_EMPTY,
-                        "the queue has " + locked + " locked records and " + letters + " unwritten dead letters in "
+                        "the queue has " + locked + " locked records and " + unwritten + " unwritten dead letters in "
                                 + host.partition()
                                 + "; stop its consumers, and wait until `balsa queue describe` shows none");
                 round.respond(done, true, () -> done.completeExceptionally(failure.toException()));

@@ -42,8 +42,8 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
     }
 
     @Override
-    public CompletableFuture<QueueResult> share(QueueRequest request) {
-        return consume((led, done) -> led.queue(request.queueId()).share(request, done));
+    public CompletableFuture<QueueResult> acknowledgeAndAcquire(QueueRequest request) {
+        return consume((led, done) -> led.queue(request.queueId()).acknowledgeAndAcquire(request, done));
     }
 
     @Override

@@ -52,8 +52,8 @@ final class QueueReporter {
         }
         long backlog = state.unfinished() + Math.max(0, endOffset - state.nextOffset()) - deleted;
         long locked = state.count(RecordStatus.ACQUIRED);
-        long letters = state.count(RecordStatus.DEAD_LETTERING);
-        long blocked = queue == null ? 0 : Math.min(queue.blocked(), backlog - locked - delayed - letters);
+        long unwritten = state.count(RecordStatus.DEAD_LETTERING);
+        long blocked = queue == null ? 0 : Math.min(queue.blocked(), backlog - locked - delayed - unwritten);
         QueueStats stats = new QueueStats(
                 policy.queueId(),
                 startOffset,
@@ -63,7 +63,7 @@ final class QueueReporter {
                 locked,
                 delayed,
                 blocked,
-                letters,
+                unwritten,
                 /* oldestAgeMs= */ 0,
                 state.total(RecordOutcome.ACCEPTED),
                 state.total(RecordOutcome.DEAD_LETTERED),

@@ -137,7 +137,7 @@ public final class QueueState {
             case QueueChange.Put(RecordRange range) -> put(range);
             case QueueChange.Finish(long firstOffset, long endOffset, RecordOutcome outcome) -> {
                 long before = unfinished;
-                cut(firstOffset, endOffset);
+                removeRanges(firstOffset, endOffset);
                 totals.merge(outcome, before - unfinished + Math.max(0, endOffset - nextOffset), Long::sum);
                 nextOffset = Math.max(nextOffset, endOffset);
             }
@@ -147,15 +147,15 @@ public final class QueueState {
             }
             case QueueChange.Forget(int kept) -> forget(kept);
             case QueueChange.Reset(long offset) -> {
-                cut(0, Long.MAX_VALUE);
+                removeRanges(0, Long.MAX_VALUE);
                 forget(0);
                 nextOffset = offset;
             }
             case QueueChange.Truncate(long endOffset) -> {
-                cut(endOffset, Long.MAX_VALUE);
+                removeRanges(endOffset, Long.MAX_VALUE);
                 nextOffset = Math.min(nextOffset, endOffset);
             }
-            case QueueChange.Drop() -> cut(0, Long.MAX_VALUE);
+            case QueueChange.Drop() -> removeRanges(0, Long.MAX_VALUE);
         }
     }
 
@@ -166,7 +166,7 @@ public final class QueueState {
     }
 
     private void put(RecordRange range) {
-        for (RecordRange old : cut(range.firstOffset(), range.endOffset())) {
+        for (RecordRange old : removeRanges(range.firstOffset(), range.endOffset())) {
             redelivered += old.size() * (Math.max(1, range.deliveryCount()) - Math.max(1, old.deliveryCount()));
         }
         Map.Entry<Long, RecordRange> previous = ranges.lowerEntry(range.firstOffset());
@@ -184,7 +184,7 @@ public final class QueueState {
     }
 
     /** Removes and returns the records between two offsets. */
-    private List<RecordRange> cut(long firstOffset, long endOffset) {
+    private List<RecordRange> removeRanges(long firstOffset, long endOffset) {
         List<RecordRange> parts = between(firstOffset, endOffset);
         for (RecordRange part : parts) {
             RecordRange whole = Objects.requireNonNull(ceiling(part.firstOffset()));

@@ -77,7 +77,7 @@ public final class ElectionHistory {
                 sinceMs = changes.pollFirstEntry().getValue().atMs();
             }
         } else {
-            // A follower can see its new leader before the claim that carries the reason.
+            // A follower can see its new leader before the announcement that carries the reason.
             changes.computeIfPresent(key, (_, change) -> change.withReason(current.reason()));
         }
     }

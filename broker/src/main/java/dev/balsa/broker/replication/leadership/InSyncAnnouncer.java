@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Adds the out-of-sync replicas of the groups that this broker leads to its leadership claims. It reads only what the
- * replicas have published, and announces only changes, so idle groups neither wake nor cause traffic.
+ * Adds the out-of-sync replicas of the groups that this broker leads to its leadership announcements. It reads only
+ * what the replicas have published, and announces only changes, so idle groups neither wake nor cause traffic.
  */
 public final class InSyncAnnouncer {
     /** The time between calls of {@link #poll}. */
@@ -51,9 +51,9 @@ public final class InSyncAnnouncer {
                 changes.put(group, new Leadership(known.term(), brokerId, replica.outOfSyncBrokers(), known.reason()));
             }
         });
-        changes.forEach((group, claim) -> {
-            if (claim.equals(unconfirmed.get(group))) {
-                leaderships.announce(group, claim);
+        changes.forEach((group, announcement) -> {
+            if (announcement.equals(unconfirmed.get(group))) {
+                leaderships.announce(group, announcement);
             }
         });
         unconfirmed = changes;

@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches each Raft group's leader, as observed by local replicas or claimed by peers. The highest term wins; since a
+ * Caches each Raft group's leader, as observed by local replicas or announced by peers. The highest term wins; since a
  * term has at most one leader, updates may be reordered or duplicated. Thread-safe.
  */
 public final class LeadershipTable {
@@ -25,7 +25,7 @@ public final class LeadershipTable {
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong version = new AtomicLong();
 
-    /** @param maxGroups claims for further groups are rejected, so that a peer cannot exhaust memory */
+    /** @param maxGroups announcements for further groups are rejected, so that a peer cannot exhaust memory */
     public LeadershipTable(int selfId, int maxGroups) {
         this.selfId = selfId;
         this.maxGroups = maxGroups;
@@ -65,14 +65,14 @@ public final class LeadershipTable {
     }
 
     /** Records a leader's announcement, unless a later term is known. Those of one term must arrive in order. */
-    public void announce(RaftGroupId group, Leadership claim) {
-        observe(group, claim.term(), claim.brokerId(), claim.reason());
+    public void announce(RaftGroupId group, Leadership announcement) {
+        observe(group, announcement.term(), announcement.brokerId(), announcement.reason());
         Leadership known = byGroup.get(group);
         if (known != null
-                && known.term() == claim.term()
-                && known.brokerId() == claim.brokerId()
-                && !known.equals(claim)
-                && byGroup.replace(group, known, claim)) {
+                && known.term() == announcement.term()
+                && known.brokerId() == announcement.brokerId()
+                && !known.equals(announcement)
+                && byGroup.replace(group, known, announcement)) {
             listeners.forEach(listener -> listener.accept(group));
         }
     }
@@ -87,13 +87,13 @@ public final class LeadershipTable {
         return version.get();
     }
 
-    /** Removes deleted groups. A late claim can add one again. */
+    /** Removes deleted groups. A late announcement can add one again. */
     public void removeIf(Predicate<RaftGroupId> isDeleted) {
         byGroup.keySet().removeIf(isDeleted);
     }
 
     /** Groups led by this broker, with their terms. */
-    public SortedMap<RaftGroupId, Integer> ownClaims() {
+    public SortedMap<RaftGroupId, Integer> ownLeaderships() {
         SortedMap<RaftGroupId, Integer> own = new TreeMap<>();
         byGroup.forEach((group, leadership) -> {
             if (leadership.brokerId() == selfId) {
@@ -111,8 +111,8 @@ public final class LeadershipTable {
         listeners.add(listener);
     }
 
-    /** Returns the number of claims rejected because the table was full. */
-    public long rejectedClaims() {
+    /** Returns the number of announcements rejected because the table was full. */
+    public long rejectedAnnouncements() {
         return rejected.get();
     }
 

@@ -25,7 +25,7 @@ public final class ReplicaRelease {
         /** The group no longer counts on anything that the replica has stored. */
         record Released() implements Outcome {}
 
-        record Refused(String reason) implements Outcome {}
+        record Rejected(String reason) implements Outcome {}
 
         record NotLeader() implements Outcome {}
     }
@@ -44,10 +44,10 @@ public final class ReplicaRelease {
             if (status.role() != Role.LEADER || !status.committedInTerm() || replica.equals(status.self())) {
                 outcome.complete(new Outcome.NotLeader());
             } else if (intactVoters(group, replica) <= voters.size() / 2) {
-                outcome.complete(new Outcome.Refused("the other replicas that are in sync and have healthy disks"
+                outcome.complete(new Outcome.Rejected("the other replicas that are in sync and have healthy disks"
                         + " are no majority of the " + voters.size() + " voters"));
             } else if (!group.hasCommitted(lastCommitted)) {
-                outcome.complete(new Outcome.Refused("it has committed entry " + lastCommitted.index() + " of term "
+                outcome.complete(new Outcome.Rejected("it has committed entry " + lastCommitted.index() + " of term "
                         + lastCommitted.term() + ", which the leader lacks"));
             } else {
                 group.changeMembership(releasing(status.configuration(), replica), new Completion(outcome));
@@ -88,7 +88,7 @@ public final class ReplicaRelease {
 
         @Override
         public void onRejected(ChangeRejectReason reason) {
-            outcome.complete(new Outcome.Refused("the leader cannot change the members now: " + reason));
+            outcome.complete(new Outcome.Rejected("the leader cannot change the members now: " + reason));
         }
 
         @Override

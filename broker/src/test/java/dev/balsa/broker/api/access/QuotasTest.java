@@ -60,10 +60,10 @@ class QuotasTest {
     void removingTheQuotaEndsAWait() {
         meter.charge(1_000 * RATE);
         CompletableFuture<Boolean> paid = meter.awaitPaid(Long.MAX_VALUE);
-        CompletableFuture<Boolean> impatient = meter.awaitPaid(SECOND);
+        CompletableFuture<Boolean> expired = meter.awaitPaid(SECOND);
         runFor(2 * SECOND);
         assertFalse(paid.isDone());
-        assertFalse(impatient.resultNow());
+        assertFalse(expired.resultNow());
 
         image = MetadataImage.EMPTY;
         runFor(SECOND);

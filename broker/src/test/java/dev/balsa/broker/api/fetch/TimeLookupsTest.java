@@ -70,7 +70,7 @@ class TimeLookupsTest implements LeaderLookup {
         lookUp(greedy, TimeLookups.MAX_IN_FLIGHT).cancel(false);
         var cancelled = lookUp(greedy, 5_000);
         greedy.cancel();
-        assertEquals(0, successes(cancelled), "they are dropped before their turn");
+        assertEquals(0, successes(cancelled), "they are dropped before they start");
     }
 
     private CompletableFuture<List<Result<FetchApi.FoundOffset>>> lookUp(TestContext context, int count)

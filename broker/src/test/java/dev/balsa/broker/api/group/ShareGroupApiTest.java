@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class ShareGroupApiTest {
     @Test
-    void refusedQueueDoesNotStopAMemberWithOtherWork() {
+    void rejectedQueueDoesNotStopAMemberWithOtherWork() {
         List<PartitionKey> work = List.of(new PartitionKey(new UUID(1, 1), 0));
         assertFalse(fails(1, work));
         assertTrue(fails(0, work));

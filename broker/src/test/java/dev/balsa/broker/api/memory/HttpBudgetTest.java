@@ -33,12 +33,12 @@ class HttpBudgetTest {
             throws Exception {
         budget.useLimits(HeapAccount.fixed(heap), () -> descriptors);
         for (int i = 0; i < waiting; i++) {
-            connect().openCall().allowWaiting(FairShares.NOBODY);
+            connect().openCall().allowWaiting(FairShares.ANONYMOUS);
         }
         assertEquals(LimitUsage.Level.EXHAUSTED, usage(Limit.HTTP_WAITING_CALLS).level());
 
         for (int i = 0; i < others; i++) {
-            assertThrows(FailureException.class, () -> connect().openCall().allowWaiting(FairShares.NOBODY));
+            assertThrows(FailureException.class, () -> connect().openCall().allowWaiting(FairShares.ANONYMOUS));
         }
         assertEquals(others, usage(Limit.HTTP_WAITING_CALLS).rejections());
 
@@ -109,7 +109,7 @@ class HttpBudgetTest {
         budget.useLimits(heap, () -> 256);
         HttpBudget.Connection greedy = connect();
         HttpBudget.Call call = greedy.openCall();
-        call.allowWaiting(FairShares.NOBODY);
+        call.allowWaiting(FairShares.ANONYMOUS);
 
         assertTrue(greedy.tryGrow(279 * BYTES));
         assertFalse(greedy.tryGrow(BYTES));
@@ -126,7 +126,7 @@ class HttpBudgetTest {
         var heap = new HeapBudget(256 << 20);
         budget.useLimits(heap.account(HeapUse.HTTP), () -> 100_000);
         for (int i = 0; i < 20_000; i++) {
-            connect().openCall().allowWaiting(FairShares.NOBODY);
+            connect().openCall().allowWaiting(FairShares.ANONYMOUS);
         }
         heap.account(HeapUse.REPLICAS).add(heap.totalBytes());
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class RestoreStoreTest {
     @Test
-    void failedCopyIsDamageOnlyIfItsSourceIsCorrupt() throws IOException {
+    void failedCopyIsCorruptionOnlyIfItsSourceIsCorrupt() throws IOException {
         String name = "/topics/" + new UUID(1, 2) + "/0/00000000000000000000-00000000000000000009-00000000.log";
         var store = new MemoryObjectStore();
         StoredObject from = StoredObjects.write(store, "clusters/old" + name, new byte[9]);
@@ -25,9 +25,9 @@ class RestoreStoreTest {
         store.setFaults(call -> call.operation() == Operation.COPY ? Outcome.FAIL : Outcome.SUCCEED);
 
         assertFalse(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to))
-                .isDamage());
+                .isMissingOrCorrupt());
         store.corrupt(from.getKey(), 0);
         assertTrue(assertThrows(ObjectStoreException.class, () -> restore.copy(from, to))
-                .isDamage());
+                .isMissingOrCorrupt());
     }
 }

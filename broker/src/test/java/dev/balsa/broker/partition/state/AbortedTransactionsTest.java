@@ -28,7 +28,7 @@ class AbortedTransactionsTest {
     private long index;
     private long offset;
 
-    /** Judges lookups by a list of all batches, across chunks, deletions, checkpoints and snapshots. */
+    /** Checks lookups against a list of all batches, across chunks, deletions, checkpoints and snapshots. */
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
     void findsExactlyTheAbortedBatches(long seed) throws IOException {

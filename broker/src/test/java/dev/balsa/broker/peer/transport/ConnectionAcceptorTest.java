@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.AppendRequest;
+import dev.balsa.proto.internal.v1.ConnectRequest;
+import dev.balsa.proto.internal.v1.ConnectResponse;
 import dev.balsa.proto.internal.v1.EntryPart;
 import dev.balsa.proto.internal.v1.GroupMessage;
-import dev.balsa.proto.internal.v1.LaneRequest;
-import dev.balsa.proto.internal.v1.LaneResponse;
-import dev.balsa.proto.internal.v1.LeadershipClaim;
+import dev.balsa.proto.internal.v1.LeadershipAnnouncement;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
@@ -38,7 +38,7 @@ class ConnectionAcceptorTest {
     private final CompletableFuture<Status> ended = new CompletableFuture<>();
     private final CompletableFuture<PeerHello> helloResponse = new CompletableFuture<>();
     private final ManagedChannel channel = channel();
-    private final StreamObserver<LaneRequest> stream = openStream();
+    private final StreamObserver<ConnectRequest> stream = openStream();
 
     private ManagedChannel channel() {
         return NettyChannelBuilder.forAddress("127.0.0.1", broker.port())
@@ -47,10 +47,10 @@ class ConnectionAcceptorTest {
                 .build();
     }
 
-    private StreamObserver<LaneRequest> openStream() {
-        return PeerServiceGrpc.newStub(channel).lane(new StreamObserver<>() {
+    private StreamObserver<ConnectRequest> openStream() {
+        return PeerServiceGrpc.newStub(channel).connect(new StreamObserver<>() {
             @Override
-            public void onNext(LaneResponse response) {
+            public void onNext(ConnectResponse response) {
                 helloResponse.complete(response.getHello());
             }
 
@@ -77,11 +77,11 @@ class ConnectionAcceptorTest {
     }
 
     private void hello(PeerHello hello) {
-        stream.onNext(LaneRequest.newBuilder().setHello(hello).build());
+        stream.onNext(ConnectRequest.newBuilder().setHello(hello).build());
     }
 
     private void frame(PeerFrame.Builder frame) {
-        stream.onNext(LaneRequest.newBuilder().setFrame(frame).build());
+        stream.onNext(ConnectRequest.newBuilder().setFrame(frame).build());
     }
 
     private void assertRejected(PeerHello hello, String expected) throws Exception {
@@ -125,7 +125,7 @@ class ConnectionAcceptorTest {
     void rejectsUnknownConnectionType() throws Exception {
         assertRejected(
                 PeerHandshake.hello(PEER, ConnectionType.CONTROL).toBuilder()
-                        .setLane(9)
+                        .setConnectionType(9)
                         .build(),
                 "connection type 9");
     }
@@ -162,13 +162,14 @@ class ConnectionAcceptorTest {
     @Test
     void dropsALargeEntryWhileTooManyOthersArrive() {
         var firstByte = EntryPart.newBuilder().setEntryBytes(100).setData(ByteString.copyFrom(new byte[1]));
-        var partial = LaneRequest.newBuilder().setFrame(PeerFrame.newBuilder().setEntryPart(firstByte));
-        List<StreamObserver<LaneRequest>> others = new ArrayList<>();
+        var partial =
+                ConnectRequest.newBuilder().setFrame(PeerFrame.newBuilder().setEntryPart(firstByte));
+        List<StreamObserver<ConnectRequest>> others = new ArrayList<>();
         for (int i = 0; i < ConnectionAcceptor.MAX_LARGE_ENTRIES; i++) {
             PeerIdentity other = new PeerIdentity(TestBroker.CLUSTER, 10 + i, PEER.incarnation());
             PeerHello hello = PeerHandshake.hello(other, ConnectionType.DATA);
             others.add(openStream());
-            others.getLast().onNext(LaneRequest.newBuilder().setHello(hello).build());
+            others.getLast().onNext(ConnectRequest.newBuilder().setHello(hello).build());
             // A frame is counted before it is handled, so only the second proves that the first was.
             others.getLast().onNext(partial.build());
             others.getLast().onNext(partial.build());
@@ -178,7 +179,8 @@ class ConnectionAcceptorTest {
         hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
         appendInParts();
         frame(PeerFrame.newBuilder()
-                .addClaims(LeadershipClaim.newBuilder().setGroupId(3).setTerm(2)));
+                .addAnnouncements(
+                        LeadershipAnnouncement.newBuilder().setGroupId(3).setTerm(2)));
         await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
         assertTrue(broker.received.isEmpty());
 
@@ -201,10 +203,11 @@ class ConnectionAcceptorTest {
     }
 
     @Test
-    void dropsTheConnectionForAnImpossibleClaim() throws Exception {
+    void dropsTheConnectionForAnImpossibleAnnouncement() throws Exception {
         hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
         frame(PeerFrame.newBuilder()
-                .addClaims(LeadershipClaim.newBuilder().setGroupId(-4).setTerm(1)));
+                .addAnnouncements(
+                        LeadershipAnnouncement.newBuilder().setGroupId(-4).setTerm(1)));
         assertEquals(Status.Code.DATA_LOSS, status().getCode());
     }
 
@@ -227,9 +230,9 @@ class ConnectionAcceptorTest {
     void newConnectionReplacesOlderOne() throws Exception {
         hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
         helloResponse.get();
-        StreamObserver<LaneRequest> newer = PeerServiceGrpc.newStub(channel).lane(new StreamObserver<>() {
+        StreamObserver<ConnectRequest> newer = PeerServiceGrpc.newStub(channel).connect(new StreamObserver<>() {
             @Override
-            public void onNext(LaneResponse response) {}
+            public void onNext(ConnectResponse response) {}
 
             @Override
             public void onError(Throwable error) {}
@@ -237,13 +240,15 @@ class ConnectionAcceptorTest {
             @Override
             public void onCompleted() {}
         });
-        newer.onNext(LaneRequest.newBuilder()
+        newer.onNext(ConnectRequest.newBuilder()
                 .setHello(PeerHandshake.hello(PEER, ConnectionType.CONTROL))
                 .build());
         assertEquals(Status.Code.ABORTED, status().getCode());
-        newer.onNext(LaneRequest.newBuilder()
+        newer.onNext(ConnectRequest.newBuilder()
                 .setFrame(PeerFrame.newBuilder()
-                        .addClaims(LeadershipClaim.newBuilder().setGroupId(3).setTerm(2)))
+                        .addAnnouncements(LeadershipAnnouncement.newBuilder()
+                                .setGroupId(3)
+                                .setTerm(2)))
                 .build());
         await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
     }

@@ -88,30 +88,30 @@ class FrameQueueTest {
     }
 
     @Test
-    void onlyLeadershipsThatStillHoldAreClaimed() {
+    void onlyLeadershipsThatStillHoldAreAnnouncemented() {
         leaderships.observe(new RaftGroupId(1), 3, 1);
         leaderships.observe(new RaftGroupId(2), 3, 1);
-        queue.claim(List.of(new RaftGroupId(1), new RaftGroupId(2)));
+        queue.announce(List.of(new RaftGroupId(1), new RaftGroupId(2)));
         leaderships.observe(new RaftGroupId(2), 4, 2);
         PeerFrame frame = queue.next();
-        assertEquals(1, frame.getClaimsCount());
-        assertEquals(1, frame.getClaims(0).getGroupId());
+        assertEquals(1, frame.getAnnouncementsCount());
+        assertEquals(1, frame.getAnnouncements(0).getGroupId());
         assertTrue(queue.isEmpty());
     }
 
     @Test
-    void claimsAreBoundedForEachFrame() {
+    void announcementsAreBoundedForEachFrame() {
         for (int id = 0; id < 10_000; id++) {
             leaderships.observe(new RaftGroupId(id), 3, 1);
         }
-        queue.claim(leaderships.ownClaims().keySet());
-        int claims = 0;
+        queue.announce(leaderships.ownLeaderships().keySet());
+        int announcements = 0;
         int frames = 0;
         while (!queue.isEmpty()) {
-            claims += queue.next().getClaimsCount();
+            announcements += queue.next().getAnnouncementsCount();
             frames++;
         }
-        assertEquals(10_000, claims);
+        assertEquals(10_000, announcements);
         assertEquals(3, frames);
     }
 }

@@ -67,14 +67,14 @@ class GrpcPeerTransportTest {
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
         awaitConnected(one, two);
-        int turns = 300;
-        int perTurn = 10;
-        int count = turns * perTurn;
-        for (int turn = 0; turn < turns; turn++) {
-            RaftMessage[] messages = new RaftMessage[2 * perTurn];
-            for (int i = 0; i < perTurn; i++) {
-                messages[2 * i] = heartbeat((long) turn * perTurn + i);
-                messages[2 * i + 1] = append((long) turn * perTurn + i, 100);
+        int iterations = 300;
+        int perIteration = 10;
+        int count = iterations * perIteration;
+        for (int iteration = 0; iteration < iterations; iteration++) {
+            RaftMessage[] messages = new RaftMessage[2 * perIteration];
+            for (int i = 0; i < perIteration; i++) {
+                messages[2 * i] = heartbeat((long) iteration * perIteration + i);
+                messages[2 * i + 1] = append((long) iteration * perIteration + i, 100);
             }
             one.send(two, messages);
         }
@@ -93,7 +93,7 @@ class GrpcPeerTransportTest {
         assertEquals(count, round);
         assertEquals(count, index);
         long frames = two.transport.counters().snapshot().framesReceived();
-        assertTrue(frames <= 2 * turns + 10, frames + " frames for " + turns + " turns");
+        assertTrue(frames <= 2 * iterations + 10, frames + " frames for " + iterations + " iterations");
         assertEquals(0, one.unreachable.get());
     }
 
@@ -332,11 +332,11 @@ class GrpcPeerTransportTest {
         await().until(() ->
                 new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
         await().until(() -> {
-            int claimed = 0;
+            int announced = 0;
             for (int id = 1; id <= groups; id++) {
-                claimed += two.leaderships.leadership(new RaftGroupId(id)) == null ? 0 : 1;
+                announced += two.leaderships.leadership(new RaftGroupId(id)) == null ? 0 : 1;
             }
-            return claimed == groups / 2;
+            return announced == groups / 2;
         });
         one.leaderships.observe(new RaftGroupId(1), 50, 1);
         await().until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));

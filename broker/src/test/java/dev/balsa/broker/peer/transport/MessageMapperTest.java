@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.proto.internal.v1.AppendRequest;
+import dev.balsa.proto.internal.v1.ConnectRequest;
 import dev.balsa.proto.internal.v1.GroupMessage;
 import dev.balsa.proto.internal.v1.Heartbeats;
-import dev.balsa.proto.internal.v1.LaneRequest;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
@@ -34,8 +34,8 @@ class MessageMapperTest {
     private static final ReplicaId FROM = new ReplicaId(1, new UUID(11, 12));
     private static final ReplicaId TO = new ReplicaId(2, new UUID(-21, 22));
     private static final int ROUNDS = 2_000;
-    private static final MethodDescriptor.Marshaller<LaneRequest> MARSHALLER =
-            PeerServiceGrpc.getLaneMethod().getRequestMarshaller();
+    private static final MethodDescriptor.Marshaller<ConnectRequest> MARSHALLER =
+            PeerServiceGrpc.getConnectMethod().getRequestMarshaller();
 
     @Test
     void everyMessageTypeRoundTrips() throws Exception {
@@ -48,8 +48,8 @@ class MessageMapperTest {
             assertTrue(
                     frame.getSerializedSize() <= MessageMapper.maxEncodedBytes(message.message()),
                     () -> "size of " + message);
-            byte[] bytes = LaneRequest.newBuilder().setFrame(frame).build().toByteArray();
-            LaneRequest read = MARSHALLER.parse(new ByteArrayInputStream(bytes));
+            byte[] bytes = ConnectRequest.newBuilder().setFrame(frame).build().toByteArray();
+            ConnectRequest read = MARSHALLER.parse(new ByteArrayInputStream(bytes));
             assertSame(message, onlyMessage(read.getFrame()));
         }
         Set<Class<?>> all = new HashSet<>(List.of(RaftMessage.class.getPermittedSubclasses()));
@@ -101,11 +101,11 @@ class MessageMapperTest {
     @Test
     void rejectsMalformedHeartbeats() {
         List<Heartbeats.Builder> bad = List.of(
-                Heartbeats.newBuilder().addAllAsked(List.of(1L, 1L, 1L)),
-                Heartbeats.newBuilder().addAllAsked(List.of(-1L, 1L, 1L, 1L)),
-                Heartbeats.newBuilder().addAllAsked(List.of(1L, 1L << 32, 1L, 1L)),
-                Heartbeats.newBuilder().addAllAnswered(List.of(1L, 1L, 1L, 1L)),
-                Heartbeats.newBuilder().addAllAnswered(List.of(1L, 1L, 1L, 1L, 1L << 40)));
+                Heartbeats.newBuilder().addAllRequests(List.of(1L, 1L, 1L)),
+                Heartbeats.newBuilder().addAllRequests(List.of(-1L, 1L, 1L, 1L)),
+                Heartbeats.newBuilder().addAllRequests(List.of(1L, 1L << 32, 1L, 1L)),
+                Heartbeats.newBuilder().addAllResponses(List.of(1L, 1L, 1L, 1L)),
+                Heartbeats.newBuilder().addAllResponses(List.of(1L, 1L, 1L, 1L, 1L << 40)));
         for (Heartbeats.Builder wire : bad) {
             assertThrows(
                     MalformedFrameException.class,

@@ -167,11 +167,11 @@ class DispatcherTest {
         timeouts.forEach(Runnable::run);
         assertEquals(DOWN, Futures.failure(expired.exceptionNow()));
 
-        var patient = receive(true);
+        var waiting = receive(true);
         sources.getLast().failure = null;
         sources.getLast().add(1);
         tick();
-        assertEquals(1, origin(patient));
+        assertEquals(1, origin(waiting));
     }
 
     @Test

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.limit.HeapAccount;
-import dev.balsa.broker.queue.api.LastDeliveries.Claim;
+import dev.balsa.broker.queue.api.LastDeliveries.Reservation;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;
 import dev.balsa.broker.queue.leader.QueueAck;
 import dev.balsa.broker.security.access.Principal;
@@ -74,7 +74,7 @@ class LastDeliveriesTest {
             return response;
         }
 
-        ShareSession.Turn request(QueueAck... acks) {
+        ShareSession.Iteration request(QueueAck... acks) {
             var request = new ShareFetchApi.Request(
                     "g",
                     "m",
@@ -83,28 +83,30 @@ class LastDeliveriesTest {
                     List.of(),
                     Map.of(PARTITION, new Result.Ok<>(List.of(acks))),
                     new ShareFetchApi.Bounds(1, 1, 0, false));
-            var turn =
+            var iteration =
                     Futures.of(() -> sessions.begin(connection, OWNER, request)).join();
             deliveries.onRequest(MEMBER);
-            return turn;
+            return iteration;
         }
 
         void acknowledge(QueueAck.Type type) {
             request(QueueAck.byHolder(0, 0, type));
         }
 
-        CompletableFuture<Claim> claim() {
+        CompletableFuture<Reservation> reserve() {
             Set<Integer> others = new TreeSet<>(Set.of(0, 1, 2));
             others.remove(id);
-            return deliveries.claim(request().session(), others, LOCK_MS);
+            return deliveries.reserve(request().session(), others, LOCK_MS);
         }
 
-        boolean deliver(Claim claim) {
-            var turn = request();
+        boolean deliver(Reservation reservation) {
+            var iteration = request();
             return deliveries.deliver(
                     MEMBER,
-                    claim,
-                    () -> turn.session().deliver(turn, PARTITION, 1, LOCK_MS, TimeUnit.MILLISECONDS.toNanos(nowMs)));
+                    reservation,
+                    () -> iteration
+                            .session()
+                            .deliver(iteration, PARTITION, 1, LOCK_MS, TimeUnit.MILLISECONDS.toNanos(nowMs)));
         }
     }
 
@@ -121,10 +123,10 @@ class LastDeliveriesTest {
         nowMs = endMs;
     }
 
-    private Claim claim(int broker) {
-        var claim = brokers.get(broker).claim();
+    private Reservation reserve(int broker) {
+        var reservation = brokers.get(broker).reserve();
         run(50);
-        return claim.resultNow();
+        return reservation.resultNow();
     }
 
     /** Broker 0 always has ordinary records. The others have last deliveries, and ordinary records after them. */
@@ -150,10 +152,10 @@ class LastDeliveriesTest {
                     broker.deliveries.abandon(MEMBER);
                 }
             } else if (fetching.add(broker)) {
-                var _ = broker.claim()
-                        .thenAccept(claim -> after(random.nextInt(20), () -> {
+                var _ = broker.reserve()
+                        .thenAccept(reservation -> after(random.nextInt(20), () -> {
                             fetching.remove(broker);
-                            if (claim != null && broker.deliver(claim)) {
+                            if (reservation != null && broker.deliver(reservation)) {
                                 remaining[broker.id]--;
                                 buffered.add(broker);
                                 last.add(broker);
@@ -165,14 +167,14 @@ class LastDeliveriesTest {
     }
 
     @Test
-    void claimWaitsForARenewalButNotForALongJob() {
+    void reservationWaitsForARenewalButNotForALongJob() {
         assertTrue(brokers.get(1).deliver(null));
-        assertNull(claim(0));
+        assertNull(reserve(0));
         run(LOCK_MS / 2);
         assertFalse(brokers.get(1).deliver(null));
 
         brokers.get(1).acknowledge(QueueAck.Type.RENEW);
-        assertTrue(brokers.get(0).deliver(claim(0)));
+        assertTrue(brokers.get(0).deliver(reserve(0)));
         brokers.get(0).acknowledge(QueueAck.Type.RENEW);
         run(50);
         assertTrue(brokers.get(1).deliver(null));
@@ -180,7 +182,7 @@ class LastDeliveriesTest {
 
     @Test
     void pauseEndsWhenItsBrokerFails() {
-        assertTrue(brokers.get(0).deliver(claim(0)));
+        assertTrue(brokers.get(0).deliver(reserve(0)));
         run(LOCK_MS / 2);
         brokers.get(0).isCutOff = true;
         assertTrue(brokers.get(2).deliveries.isPaused(MEMBER));
@@ -193,19 +195,19 @@ class LastDeliveriesTest {
 
     @Test
     void seriesOfLastDeliveriesLeavesTimeForTheOtherBrokers() {
-        assertTrue(brokers.get(0).deliver(claim(0)));
+        assertTrue(brokers.get(0).deliver(reserve(0)));
         run(1_000);
         brokers.get(0).acknowledge(QueueAck.Type.RELEASE);
-        assertNull(claim(0));
+        assertNull(reserve(0));
         assertFalse(brokers.get(1).deliveries.isPaused(MEMBER));
 
         run(200);
-        assertNotNull(claim(0));
+        assertNotNull(reserve(0));
     }
 
     @Test
-    void claimEndsIfTheMemberNeverAcknowledges() {
-        assertTrue(brokers.get(0).deliver(claim(0)));
+    void reservationEndsIfTheMemberNeverAcknowledges() {
+        assertTrue(brokers.get(0).deliver(reserve(0)));
         run(LOCK_MS + 1_000);
         assertTrue(brokers.get(0).deliver(null));
         assertTrue(brokers.get(1).deliver(null));
@@ -214,8 +216,8 @@ class LastDeliveriesTest {
     @Test
     void unreachableBrokerDelaysALastDeliveryOnlyBriefly() {
         brokers.get(2).isCutOff = true;
-        assertNull(claim(0));
+        assertNull(reserve(0));
         run(5_000);
-        assertNotNull(claim(0));
+        assertNotNull(reserve(0));
     }
 }

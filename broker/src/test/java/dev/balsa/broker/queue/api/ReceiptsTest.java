@@ -22,7 +22,7 @@ class ReceiptsTest {
     }
 
     @Test
-    void rejectsDamagedAndForeignReceipts() {
+    void rejectsCorruptAndForeignReceipts() {
         for (int i = 0; i < text.length(); i++) {
             assertInvalid(text.substring(0, i));
             assertInvalid(text.substring(0, i) + (text.charAt(i) == 'x' ? 'y' : 'x') + text.substring(i + 1));

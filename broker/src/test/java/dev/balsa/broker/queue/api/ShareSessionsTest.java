@@ -71,10 +71,10 @@ class ShareSessionsTest {
 
     @Test
     void aReconnectedMemberKeepsItsRecordsWhenTheOldConnectionCloses() throws FailureException {
-        ShareSession.Turn old = sessions.begin(connection, OWNER, request("m", 0, 1));
+        ShareSession.Iteration old = sessions.begin(connection, OWNER, request("m", 0, 1));
         assertTrue(old.session().deliver(old, FIRST, 1, 30_000, 0));
         Connection next = new Connection();
-        ShareSession.Turn current = sessions.begin(next, OWNER, request("m", 0, 0));
+        ShareSession.Iteration current = sessions.begin(next, OWNER, request("m", 0, 0));
 
         assertEquals(List.of(), sessions.close(connection));
         assertFalse(old.session().deliver(old, FIRST, 1, 30_000, 0));
@@ -94,37 +94,39 @@ class ShareSessionsTest {
 
     @Test
     void anotherPrincipalReachesNeitherTheSessionNorItsRecords() throws FailureException {
-        ShareSession.Turn own = sessions.begin(connection, OWNER, request("m", 0, 1));
+        ShareSession.Iteration own = sessions.begin(connection, OWNER, request("m", 0, 1));
         Principal other = Principal.user("other");
         for (int epoch : List.of(1, ShareFetchApi.CLOSE)) {
             var thrown = assertThrows(
                     FailureException.class, () -> sessions.begin(connection, other, request("m", epoch, 0)));
             assertEquals(ErrorReason.FETCH_SESSION_NOT_FOUND, thrown.failure().reason());
         }
-        ShareSession.Turn foreign = sessions.begin(new Connection(), other, request("m", 0, 1));
+        ShareSession.Iteration foreign = sessions.begin(new Connection(), other, request("m", 0, 1));
         assertNotEquals(own.session().holder(), foreign.session().holder());
         assertTrue(own.isCurrent());
 
         // With key order, the locks outlast the session. A new password or token must not lose them.
         sessions.close(connection);
-        ShareSession.Turn again = sessions.begin(new Connection(), new Principal(OWNER.name(), 7), request("m", 0, 1));
+        ShareSession.Iteration again =
+                sessions.begin(new Connection(), new Principal(OWNER.name(), 7), request("m", 0, 1));
         assertEquals(own.session().holder(), again.session().holder());
     }
 
     @Test
     void aFetchWaitsBrieflyWhileAcknowledgementsAreDue() throws FailureException {
-        ShareSession.Turn turn = sessions.begin(connection, OWNER, request("m", 0, 1));
-        assertEquals(500, waitMs(turn, 0));
-        turn.session().deliver(turn, FIRST, 2, 30_000, 0);
-        assertEquals(List.of(5L, 40L, 500L), List.of(waitMs(turn, 0), waitMs(turn, 40), waitMs(turn, 9_000)));
+        ShareSession.Iteration iteration = sessions.begin(connection, OWNER, request("m", 0, 1));
+        assertEquals(500, waitMs(iteration, 0));
+        iteration.session().deliver(iteration, FIRST, 2, 30_000, 0);
+        assertEquals(
+                List.of(5L, 40L, 500L), List.of(waitMs(iteration, 0), waitMs(iteration, 40), waitMs(iteration, 9_000)));
 
         Result<List<QueueAck>> acks = new Result.Ok<>(List.of(QueueAck.byHolder(0, 1, QueueAck.Type.ACCEPT)));
         var accept = new ShareFetchApi.Request("g", "m", 1, List.of(), List.of(), Map.of(FIRST, acks), BOUNDS);
         assertEquals(500, waitMs(sessions.begin(connection, OWNER, accept), 0));
     }
 
-    private static long waitMs(ShareSession.Turn turn, long nowMs) {
+    private static long waitMs(ShareSession.Iteration iteration, long nowMs) {
         return TimeUnit.NANOSECONDS.toMillis(
-                ShareWait.nanos(turn, BOUNDS, MetadataImage.EMPTY, TimeUnit.MILLISECONDS.toNanos(nowMs)));
+                ShareWait.nanos(iteration, BOUNDS, MetadataImage.EMPTY, TimeUnit.MILLISECONDS.toNanos(nowMs)));
     }
 }

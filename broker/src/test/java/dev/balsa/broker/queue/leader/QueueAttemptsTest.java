@@ -32,7 +32,9 @@ class QueueAttemptsTest {
     }
 
     private List<Long> deadLetters() {
-        return queue.attempts.stream().map(attempt -> attempt.letter().offset()).toList();
+        return queue.attempts.stream()
+                .map(attempt -> attempt.deadLetter().offset())
+                .toList();
     }
 
     @ParameterizedTest
@@ -43,7 +45,7 @@ class QueueAttemptsTest {
         int failures = 0;
         var request = new QueueRequest(QueueFixture.ID, QueueRequest.Caller.of(""), List.of(), 500, 1 << 20, mode);
         for (int poll = 0; poll < 210; poll++) {
-            List<Receipt> batch = receipts(queue.await(queue.queues.share(request)));
+            List<Receipt> batch = receipts(queue.await(queue.queues.acknowledgeAndAcquire(request)));
             boolean fails = offsets(batch).contains(POISON);
             failures += fails ? 1 : 0;
             if (fails && crashes) {

@@ -53,7 +53,7 @@ final class QueueFixture {
         }
     }
 
-    record Attempt(DeadLetter letter, CompletableFuture<Void> done) {}
+    record Attempt(DeadLetter deadLetter, CompletableFuture<Void> done) {}
 
     final ReplicaFixture replica = new ReplicaFixture();
     final PartitionQueues queues = PartitionQueues.of(replica.replica);
@@ -61,8 +61,8 @@ final class QueueFixture {
     private int term = 1;
 
     QueueFixture(QueuePolicy policy) {
-        replica.deadLetters = letter -> {
-            attempts.add(new Attempt(letter, new CompletableFuture<>()));
+        replica.deadLetters = deadLetter -> {
+            attempts.add(new Attempt(deadLetter, new CompletableFuture<>()));
             return attempts.getLast().done();
         };
         replica.group.confirmsReads(true);
@@ -154,7 +154,7 @@ final class QueueFixture {
     }
 
     CompletableFuture<QueueResult> start(String holder, int maxRecords, QueueAck... acks) {
-        return queues.share(new QueueRequest(
+        return queues.acknowledgeAndAcquire(new QueueRequest(
                 ID,
                 QueueRequest.Caller.of(holder),
                 List.of(acks),
@@ -172,7 +172,7 @@ final class QueueFixture {
     }
 
     QueueResult receive(long queueId, QueueRequest.Caller caller, int maxRecords) {
-        return await(queues.share(
+        return await(queues.acknowledgeAndAcquire(
                 new QueueRequest(queueId, caller, List.of(), maxRecords, 8 << 20, QueueRequest.Mode.RECORD_LIMIT)));
     }
 

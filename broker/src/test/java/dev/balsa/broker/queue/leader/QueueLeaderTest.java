@@ -59,7 +59,7 @@ class QueueLeaderTest {
     }
 
     @Test
-    void callsShareOneEntryAndAreAnsweredAfterItsCommit() {
+    void callsShareOneEntryAndCompleteAfterItsCommit() {
         queue.configure(ORDERED);
         Receipt first = holdFirstOf("aa");
         long before = queue.lastIndex();
@@ -145,11 +145,11 @@ class QueueLeaderTest {
     void modesLimitRecordsAndBytes() throws InvalidBatchException {
         queue.produce("abcd", CompressionType.GZIP);
         queue.produce("abcd", CompressionType.GZIP);
-        QueueResult whole = queue.await(queue.queues.share(
+        QueueResult whole = queue.await(queue.queues.acknowledgeAndAcquire(
                 new QueueRequest(ID, QueueRequest.Caller.of(""), List.of(), 1, 1, QueueRequest.Mode.WHOLE_BATCHES)));
         assertEquals(4, receipts(whole).size());
         assertTrue(RecordBatch.of(whole.batches().getFirst()).isCompressed());
-        QueueResult cut = queue.await(queue.queues.share(
+        QueueResult cut = queue.await(queue.queues.acknowledgeAndAcquire(
                 new QueueRequest(ID, QueueRequest.Caller.of(""), List.of(), 9, 200, QueueRequest.Mode.UNCOMPRESSED)));
         assertEquals(List.of(4L, 5L), offsets(receipts(cut)));
         assertFalse(RecordBatch.of(cut.batches().getFirst()).isCompressed());
@@ -333,11 +333,11 @@ class QueueLeaderTest {
         assertEquals(List.of(), queue.attempts);
         queue.settle();
         queue.failOver();
-        assertEquals("cause 0", queue.attempts.get(1).letter().cause());
+        assertEquals("cause 0", queue.attempts.get(1).deadLetter().cause());
         queue.attempts.get(1).done().completeExceptionally(new IOException("too large"));
         queue.ack(queue.receive(1).getFirst(), REJECT);
         queue.advanceMs(200);
-        assertEquals(1, queue.attempts.get(2).letter().offset());
+        assertEquals(1, queue.attempts.get(2).deadLetter().offset());
         queue.attempts.get(2).done().complete(null);
         queue.settle();
         assertEquals(1, queue.stats().deadLettered());
@@ -446,10 +446,15 @@ class QueueLeaderTest {
         for (QueuePolicy policy : replica.queues) {
             QueueRequest request = new QueueRequest(
                     policy.queueId(), QueueRequest.Caller.of(""), List.of(), 1, 1, QueueRequest.Mode.RECORD_LIMIT);
-            if (queue.await(queue.queues.share(request)).acquired().isEmpty()) {
+            if (queue.await(queue.queues.acknowledgeAndAcquire(request))
+                    .acquired()
+                    .isEmpty()) {
                 queue.advanceMs(1_000);
                 assertEquals(
-                        1, queue.await(queue.queues.share(request)).acquired().size());
+                        1,
+                        queue.await(queue.queues.acknowledgeAndAcquire(request))
+                                .acquired()
+                                .size());
             }
             assertTrue(memory.records.freeBytes() > -(1 << 20));
         }
@@ -469,8 +474,9 @@ class QueueLeaderTest {
         queue.settle();
 
         QueueFixture.Attempt attempt = queue.attempts.getFirst();
-        assertTrue(freeBytes - budget.freeBytes() > 1_000L * attempt.letter().sizeBytes());
-        assertEquals(0, attempt.letter().decode().offset());
+        assertTrue(
+                freeBytes - budget.freeBytes() > 1_000L * attempt.deadLetter().sizeBytes());
+        assertEquals(0, attempt.deadLetter().decode().offset());
         attempt.done().complete(null);
         assertEquals(freeBytes, budget.freeBytes());
     }

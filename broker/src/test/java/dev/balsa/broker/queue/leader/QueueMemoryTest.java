@@ -65,9 +65,9 @@ class QueueMemoryTest {
                 .toArray(QueuePolicy[]::new));
         produce(type, sizeMib);
         List<QueuePolicy> waiting = new ArrayList<>(queue.replica.queues);
-        for (int turn = 0; turn < 16; turn++) {
+        for (int iteration = 0; iteration < 16; iteration++) {
             var calls = waiting.stream()
-                    .map(policy -> queue.queues.share(new QueueRequest(
+                    .map(policy -> queue.queues.acknowledgeAndAcquire(new QueueRequest(
                             policy.queueId(),
                             QueueRequest.Caller.of(""),
                             List.of(),
@@ -104,10 +104,10 @@ class QueueMemoryTest {
     }
 
     @Test
-    void batchThatWouldFillTheHeapIsRefused() throws IOException, InvalidBatchException {
+    void batchThatWouldFillTheHeapIsRejected() throws IOException, InvalidBatchException {
         RecordBatch batch = RecordBatch.of(batch(CompressionType.SNAPPY, 3));
         BatchDecoder decoder = new BatchDecoder(new QueueMemory(new HeapBudget(8 * MIB)), 0);
-        FailureException refused = assertThrows(FailureException.class, () -> decoder.decode(batch));
-        assertTrue(refused.failure().message().contains("12 MiB of heap"));
+        FailureException rejected = assertThrows(FailureException.class, () -> decoder.decode(batch));
+        assertTrue(rejected.failure().message().contains("12 MiB of heap"));
     }
 }

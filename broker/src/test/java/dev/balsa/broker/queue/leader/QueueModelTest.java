@@ -249,7 +249,7 @@ class QueueModelTest {
             } else {
                 assertEquals(
                         RecordStatus.DEAD_LETTERING,
-                        Objects.requireNonNull(items.remove(attempt.letter().offset())).status);
+                        Objects.requireNonNull(items.remove(attempt.deadLetter().offset())).status);
                 attempt.done().complete(null);
             }
             queue.settle();

@@ -44,7 +44,7 @@ class StateSharesTest {
         List<QueueAck> acks = receipts.stream()
                 .map(receipt -> receipt.ack(QueueAck.Type.RELEASE, HOUR_MS + receipt.offset()))
                 .toList();
-        queue.await(queue.queues.share(QueueRequest.acknowledge(id, QueueRequest.Caller.of(""), acks)));
+        queue.await(queue.queues.acknowledgeAndAcquire(QueueRequest.acknowledge(id, QueueRequest.Caller.of(""), acks)));
     }
 
     @Test

@@ -41,7 +41,7 @@ class ElectionHistoryTest {
     }
 
     @Test
-    void firstLeaderCountsOnlyForANewGroupAndGetsItsReasonFromALaterClaim() {
+    void firstLeaderCountsOnlyForANewGroupAndGetsItsReasonFromALaterAnnouncement() {
         LeadershipTable table = new LeadershipTable(1, 10);
         ElectionHistory history = new ElectionHistory(table, () -> Instant.ofEpochMilli(nowMs++), 2);
         table.addListener(history::onChange);

@@ -56,15 +56,15 @@ class LeadershipTableTest {
     }
 
     @Test
-    void ownClaimsAreTheGroupsLedHere() {
+    void ownLeadershipsAreTheGroupsLedHere() {
         table.observe(new RaftGroupId(1), 5, 1);
         table.observe(new RaftGroupId(2), 6, 2);
         table.observe(new RaftGroupId(3), 7, 1);
-        assertEquals(Map.of(new RaftGroupId(1), 5, new RaftGroupId(3), 7), table.ownClaims());
+        assertEquals(Map.of(new RaftGroupId(1), 5, new RaftGroupId(3), 7), table.ownLeaderships());
         table.observe(new RaftGroupId(1), 6, 3);
-        assertEquals(Map.of(new RaftGroupId(3), 7), table.ownClaims());
+        assertEquals(Map.of(new RaftGroupId(3), 7), table.ownLeaderships());
         table.removeIf(new RaftGroupId(3)::equals);
-        assertTrue(table.ownClaims().isEmpty());
+        assertTrue(table.ownLeaderships().isEmpty());
         assertNull(table.leadership(new RaftGroupId(3)));
     }
 
@@ -79,11 +79,11 @@ class LeadershipTableTest {
     }
 
     @Test
-    void rejectsClaimsBeyondGroupLimit() {
+    void rejectsAnnouncementsBeyondGroupLimit() {
         for (int id = 0; id < 150; id++) {
             table.observe(new RaftGroupId(id), 1, 2);
         }
-        assertEquals(50, table.rejectedClaims());
+        assertEquals(50, table.rejectedAnnouncements());
         assertNull(table.leadership(new RaftGroupId(149)));
         assertTrue(table.observe(new RaftGroupId(5), 2, 3), "known groups are still updated");
     }

@@ -74,7 +74,7 @@ class ReassignmentDriverTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void transferWaitsForItsTurnWithoutSettling(boolean isDrained) {
+    void transferWaitsForAPermitWithoutSettling(boolean isDrained) {
         LeaderPreference preference = new LeaderPreference(
                 isDrained ? Set.of(SELF.brokerId()) : Set.of(), Optional.of(Duration.ofSeconds(1)));
         ReassignmentDriver driver = new ReassignmentDriver(group(), new Assignment(preference));

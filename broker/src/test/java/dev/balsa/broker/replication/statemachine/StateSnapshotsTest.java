@@ -189,7 +189,7 @@ class StateSnapshotsTest {
     }
 
     @Test
-    void anotherTransferBeginsAnew() throws IOException {
+    void anotherTransferStartsFromTheBeginning() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
         RandomMetadataRecords records = new RandomMetadataRecords(new Random(92));
         MetadataImage image = grow(sender, MetadataImage.EMPTY, records, 30);
@@ -206,7 +206,7 @@ class StateSnapshotsTest {
     }
 
     @Test
-    void whatIsNotTheStateAtTheAnchorIsRefused() throws IOException {
+    void whatIsNotTheStateAtTheAnchorIsRejected() throws IOException {
         StoredImage sender = TestState.image(new MemoryStateStore(), SELF);
         MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(93)), 30);
         long index = image.version();

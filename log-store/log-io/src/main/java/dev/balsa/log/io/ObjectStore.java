@@ -107,7 +107,7 @@ public interface ObjectStore extends AutoCloseable {
         return Optional.empty();
     }
 
-    /** Locks an object, or extends its lock in the same mode. Fails with MISCONFIGURED if the store refuses that. */
+    /** Locks an object, or extends its lock in the same mode. Fails with MISCONFIGURED if the store rejects that. */
     default void setLock(String key, Lock lock) throws IOException {
         throw new ObjectStoreException(ObjectStoreException.Kind.MISCONFIGURED, "the object store cannot lock objects");
     }

@@ -42,8 +42,8 @@ public final class ObjectStoreException extends IOException {
                         + " ms; check the store, or raise object.store.timeout.ms");
     }
 
-    /** Whether the fault concerns one object, and not the store. */
-    public boolean isDamage() {
+    /** Whether the fault concerns one object, which is missing, corrupt or unreadable, and not the store. */
+    public boolean isMissingOrCorrupt() {
         return kind != Kind.UNAVAILABLE && kind != Kind.MISCONFIGURED;
     }
 

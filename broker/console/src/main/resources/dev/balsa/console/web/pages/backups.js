@@ -28,10 +28,10 @@ const KINDS = {
   BACKUP_JOB_KIND_RESTORE_TOPIC: 'Topic restore',
   BACKUP_JOB_KIND_DRY_RUN: 'Dry run',
 };
-const CONDITIONS = { BACKUP_CONDITION_INTACT: ['Intact', 'good'], BACKUP_CONDITION_DAMAGED: ['Damaged', 'bad'] };
+const CONDITIONS = { BACKUP_CONDITION_INTACT: ['Intact', 'good'], BACKUP_CONDITION_CORRUPT: ['Corrupt', 'bad'] };
 
 const isRunning = ({ state }) => state === 'BACKUP_JOB_STATE_RUNNING';
-const isDamaged = (backup) => backup?.condition === 'BACKUP_CONDITION_DAMAGED';
+const isCorrupt = (backup) => backup?.condition === 'BACKUP_CONDITION_CORRUPT';
 const ageMs = ({ cutTimeMs }) => Math.max(0, brokerTime() - cutTimeMs);
 const isOverdue = () => cluster.data?.warnings.some(({ kind }) => kind === 'BACKUP_OVERDUE');
 
@@ -57,7 +57,7 @@ function result({ kind, error, lost, totalLost }) {
 }
 
 /** Changes whenever the listing is likely to. */
-const listingKey = ({ latest, scrub }) => JSON.stringify([latest?.backupId, scrub?.damage]);
+const listingKey = ({ latest, scrub }) => JSON.stringify([latest?.backupId, scrub?.corruption]);
 
 const summary = ({ latest, intervalMs, keep }) =>
   h(
@@ -67,8 +67,8 @@ const summary = ({ latest, intervalMs, keep }) =>
       [
         'Newest backup',
         latest ? `${duration(ageMs(latest))} ago` : 'None',
-        latest && `${latest.backupId}${isDamaged(latest) ? ', damaged' : ''}`,
-        (isOverdue() || isDamaged(latest)) && 'bad',
+        latest && `${latest.backupId}${isCorrupt(latest) ? ', corrupt' : ''}`,
+        (isOverdue() || isCorrupt(latest)) && 'bad',
       ],
       ['Size', bytes(latest?.sizeBytes), latest && `${bytes(latest.uploadedBytes)} uploaded`],
       [
@@ -140,7 +140,7 @@ export function backupsPage(_, signal) {
     loaded(status, (data) =>
       data.storeUrl
         ? [
-            data.scrub?.damage.map((damage) => notice('bad', damage)),
+            data.scrub?.corruption.map((problem) => notice('bad', problem)),
             summary(data),
             data.jobs.length > 0 && card('Recent jobs', null, jobs(data.jobs)),
             loaded(listing, stored),

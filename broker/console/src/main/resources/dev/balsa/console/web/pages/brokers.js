@@ -119,7 +119,7 @@ export function brokerPage(parameters, signal) {
 
   return () => {
     const broker = cluster.data?.brokers.find(({ id }) => id === brokerId);
-    const facts = [
+    const details = [
       broker?.endpoint,
       broker?.rack && `rack ${broker.rack}`,
       broker?.controllerVoter && 'voter of the controller quorum',
@@ -127,7 +127,7 @@ export function brokerPage(parameters, signal) {
     return [
       heading(
         `Broker ${brokerId}`,
-        { parent: link('Brokers', 'brokers'), detail: facts.filter(Boolean).join(' · ') },
+        { parent: link('Brokers', 'brokers'), detail: details.filter(Boolean).join(' · ') },
         broker && status(broker),
       ),
       loaded(cluster, (data) => (broker ? view(broker, data) : empty('No such broker'))),

@@ -116,7 +116,7 @@ function health({ problems, warnings, brokers, topics, topicCount, partitionCoun
 }
 
 function brokerPanel(broker, own, data, map) {
-  const facts = broker.alive
+  const details = broker.alive
     ? [
         own?.fsyncMs.at(-1) >= 0 && `fsync ${duration(own.fsyncMs.at(-1))}`,
         broker.sizeBytes >= 0 && `${bytes(broker.sizeBytes)} stored`,
@@ -139,7 +139,7 @@ function brokerPanel(broker, own, data, map) {
     ),
     data.partitions.length > 0 && !broker.controllerOnly && (fitsTiles(data) ? map.grid : topicBars)(broker, data),
     h('p', null, [broker.endpoint, broker.rack && `rack ${broker.rack}`].filter(Boolean).join(' · ')),
-    h('p', null, facts.filter(Boolean).join(' · ') || 'no metrics'),
+    h('p', null, details.filter(Boolean).join(' · ') || 'no metrics'),
   );
 }
 

@@ -46,19 +46,19 @@ export function groupList(filter, signal) {
     100,
   );
 
-  function turn(newTokens) {
+  function showPage(newTokens) {
     tokens = newTokens;
     listing.refresh();
   }
 
   const pager = (next) =>
     (next || tokens.length > 1) && [
-      button('Previous', () => turn(tokens.slice(0, -1)), { disabled: tokens.length === 1 }),
-      button('Next', () => turn([...tokens, next]), { disabled: !next || tokens.includes(next) }),
+      button('Previous', () => showPage(tokens.slice(0, -1)), { disabled: tokens.length === 1 }),
+      button('Next', () => showPage([...tokens, next]), { disabled: !next || tokens.includes(next) }),
     ];
 
   return {
-    restart: () => turn(['']),
+    restart: () => showPage(['']),
     view: (whenEmpty) =>
       loaded(listing, ({ groups, nextPageToken, unreachablePartitions: { length: unreachable } }) => [
         unreachable > 0 &&

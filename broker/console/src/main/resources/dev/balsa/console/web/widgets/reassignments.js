@@ -37,12 +37,12 @@ export function reassignments() {
   return (cluster) => {
     const running = cluster.partitions.filter(({ reassignment }) => reassignment);
     const throttle = cluster.moveThrottleBytesPerSecond;
-    const facts = goals(cluster);
-    if (facts.length === 0 && running.length === 0) return null;
-    if (throttle > 0) facts.push(`at most ${byteRate(throttle)} per broker`);
+    const details = goals(cluster);
+    if (details.length === 0 && running.length === 0) return null;
+    if (throttle > 0) details.push(`at most ${byteRate(throttle)} per broker`);
     return card(
       'Reassignments',
-      muted(facts.join(' · ')),
+      muted(details.join(' · ')),
       list(
         running,
         empty('No partition is moving', 'If this persists, check that the brokers and the controller are healthy.'),

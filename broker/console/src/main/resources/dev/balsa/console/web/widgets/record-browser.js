@@ -125,7 +125,7 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
     seek();
   }
 
-  function turn(start, untilOffset) {
+  function showPage(start, untilOffset) {
     inputs.follow = false;
     load(start, untilOffset);
   }
@@ -172,10 +172,10 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
           null,
           `Log start ${count(logStartOffset)} · last stable offset ${count(lastStableOffset)} · high watermark ${count(highWatermark)}`,
         ),
-        button('Older', () => turn({ offset: Math.max(0, fromOffset - PAGE_SIZE) }, fromOffset), {
+        button('Older', () => showPage({ offset: Math.max(0, fromOffset - PAGE_SIZE) }, fromOffset), {
           disabled: fromOffset <= logStartOffset,
         }),
-        button('Newer', () => turn({ offset: nextOffset }), { disabled: nextOffset >= endOffset }),
+        button('Newer', () => showPage({ offset: nextOffset }), { disabled: nextOffset >= endOffset }),
       ),
     );
   }

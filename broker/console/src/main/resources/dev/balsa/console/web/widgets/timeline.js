@@ -1,7 +1,7 @@
 import { h } from '../dom.js';
 import { clock, dateTime, plural, unprefixed, words } from '../format.js';
 
-const LANE = 34;
+const TRACK = 34;
 const TICKS = [0, 25, 50, 75, 100];
 const DAY_MS = 86_400_000;
 /** By ElectionCause, its label and tone: 'bad' for a failure, 'good' for a planned change. */
@@ -34,7 +34,7 @@ export function change({ previousLeaderId: from, leaderId: to }) {
 
 const origin = ({ previousLeaderId, leaderId }) => (previousLeaderId < 0 ? leaderId : previousLeaderId);
 
-/** One lane per broker. A mark is on the lane of the new leader, and its line comes from that of the old one. */
+/** One track per broker. A mark is on the track of the new leader, and its line comes from that of the old one. */
 export function timeline({ bursts, sinceMs, nowMs }, brokers, maxSpanMs) {
   const spanMs = Math.max(60_000, Math.min(maxSpanMs, nowMs - sinceMs));
   const shown = bursts.filter(({ atMs }) => atMs >= nowMs - spanMs);
@@ -43,13 +43,13 @@ export function timeline({ bursts, sinceMs, nowMs }, brokers, maxSpanMs) {
   ];
   ids.sort((a, b) => a - b);
   const x = (atMs) => `${Math.min(100, 100 - (100 * (nowMs - atMs)) / spanMs)}%`;
-  const y = (id) => (ids.indexOf(id) + 0.5) * LANE;
+  const y = (id) => (ids.indexOf(id) + 0.5) * TRACK;
   const tick = (percent) => {
     const atMs = nowMs - spanMs * (1 - percent / 100);
     const anchor = percent === 0 ? 'start' : percent === 100 ? 'end' : 'middle';
     return h(
       'text',
-      { class: percent % 50 > 0 && 'optional', x: `${percent}%`, y: ids.length * LANE + 14, 'text-anchor': anchor },
+      { class: percent % 50 > 0 && 'optional', x: `${percent}%`, y: ids.length * TRACK + 14, 'text-anchor': anchor },
       percent === 100 ? 'now' : spanMs > DAY_MS ? dateTime(atMs).slice(5, 16) : clock(atMs),
     );
   };
@@ -73,8 +73,8 @@ export function timeline({ bursts, sinceMs, nowMs }, brokers, maxSpanMs) {
     ),
     h(
       'svg',
-      { height: ids.length * LANE + 20, role: 'img', 'aria-label': 'Elections over time' },
-      ids.map((id) => h('line.lane', { x1: 0, x2: '100%', y1: y(id), y2: y(id) })),
+      { height: ids.length * TRACK + 20, role: 'img', 'aria-label': 'Elections over time' },
+      ids.map((id) => h('line.track', { x1: 0, x2: '100%', y1: y(id), y2: y(id) })),
       TICKS.map(tick),
       shown.toSorted((a, b) => b.count - a.count || a.controller - b.controller).map(mark),
     ),

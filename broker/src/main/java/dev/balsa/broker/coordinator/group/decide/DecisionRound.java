@@ -115,7 +115,7 @@ public final class DecisionRound {
      * @throws FailureException if the request is rejected; the round is unchanged
      */
     public Result add(GroupRequest request) throws FailureException {
-        return add(request, FairShares.NOBODY);
+        return add(request, FairShares.ANONYMOUS);
     }
 
     /** @param principal is charged for the group, if no other one is */

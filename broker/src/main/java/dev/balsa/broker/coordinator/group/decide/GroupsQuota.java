@@ -134,7 +134,7 @@ public final class GroupsQuota {
     /** Charges a group with members to the principal, unless it is charged to one already. */
     void attribute(GroupsState state, String name, String principal) {
         Group group =
-                principal.equals(FairShares.NOBODY) ? null : state.groups().getResident(name);
+                principal.equals(FairShares.ANONYMOUS) ? null : state.groups().getResident(name);
         if (group != null && !group.members().isEmpty()) {
             owners.putIfAbsent(name, principal);
         }

@@ -269,7 +269,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         List<CoordinatorRequest> commands = new ArrayList<>();
         for (GroupRequest request : requests) {
             CoordinatorRequest command =
-                    new CoordinatorRequest(request, FairShares.NOBODY, -1, 0, 0, Request.NO_DEADLINE);
+                    new CoordinatorRequest(request, FairShares.ANONYMOUS, -1, 0, 0, Request.NO_DEADLINE);
             var _ = command.reply().whenComplete((_, error) -> {
                 pendingInternal--;
                 // The other internal requests are periodic and need no retry.

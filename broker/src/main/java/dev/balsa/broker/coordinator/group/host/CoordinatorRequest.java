@@ -42,7 +42,7 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
             GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
-        this.principal = FairShares.NOBODY;
+        this.principal = FairShares.ANONYMOUS;
         this.sequence = -1;
         this.maxWaitNanos = 0;
         this.watch = watch;

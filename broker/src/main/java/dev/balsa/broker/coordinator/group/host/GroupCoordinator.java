@@ -139,7 +139,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
      */
     public CompletableFuture<CoordinatorReply> submit(
             GroupRequest request, int sizeBytes, int maxWaitMs, long deadlineNanos) {
-        return submit(request, FairShares.NOBODY, -1, sizeBytes, maxWaitMs, deadlineNanos);
+        return submit(request, FairShares.ANONYMOUS, -1, sizeBytes, maxWaitMs, deadlineNanos);
     }
 
     /**

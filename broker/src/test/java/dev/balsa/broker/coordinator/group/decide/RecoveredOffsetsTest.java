@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
-/** Committed offsets of a partition that a forced recovery has cut. */
+/** Committed offsets of a partition that a forced recovery has truncated. */
 class RecoveredOffsetsTest {
     private final FixedTopics topics = new FixedTopics().with("t", 2);
     private final TestCoordinator coordinator = new TestCoordinator(topics);

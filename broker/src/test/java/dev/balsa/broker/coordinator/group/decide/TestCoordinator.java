@@ -45,7 +45,7 @@ final class TestCoordinator {
     }
 
     DecisionRound.Result handle(GroupRequest request) throws FailureException {
-        return handle(request, FairShares.NOBODY);
+        return handle(request, FairShares.ANONYMOUS);
     }
 
     DecisionRound.Result handle(GroupRequest request, String principal) throws FailureException {

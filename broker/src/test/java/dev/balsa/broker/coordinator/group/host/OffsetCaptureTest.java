@@ -61,7 +61,7 @@ class OffsetCaptureTest implements ObjectStorage {
     }
 
     @Test
-    void offsetsEndAtTheCutOfARecovery() throws IOException {
+    void offsetsEndAtTheTruncationOfARecovery() throws IOException {
         commit(List.of("g"), 50);
         List<StoredObject> stored = capture(List.of(new LogTruncation(9, 20)))
                 .upload(this, "first/", List.of())

@@ -190,8 +190,8 @@ public final class RocksStateStore implements StateStore {
     }
 
     /**
-     * Event loops look up keys that mostly do not exist, which the filter answers. Indexes and filters are partitioned,
-     * so that a cache miss reads one small block.
+     * Event loops look up keys that mostly do not exist, and the filter rules those out. Indexes and filters are
+     * partitioned, so that a cache miss reads one small block.
      */
     private BlockBasedTableConfig tableConfig(Cache cache) {
         return new BlockBasedTableConfig()

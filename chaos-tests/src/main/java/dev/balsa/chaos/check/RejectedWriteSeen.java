@@ -1,16 +1,16 @@
 package dev.balsa.chaos.check;
 
 /** Detects a record that was read although its send was definitely rejected. */
-final class RefusedWriteSeen implements Checker {
+final class RejectedWriteSeen implements Checker {
     private final HistoryIndex historyIndex;
 
-    RefusedWriteSeen(HistoryIndex historyIndex) {
+    RejectedWriteSeen(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
 
     @Override
     public Verdict verdict() {
-        Findings findings = new Findings(Anomaly.REFUSED_WRITE_SEEN);
+        Findings findings = new Findings(Anomaly.REJECTED_WRITE_SEEN);
         Records records = historyIndex.records();
         for (int record = 0; record < records.count(); record++) {
             historyIndex.steps().add(1);

@@ -19,10 +19,10 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packs copies of records into batches for one partition. A record that the partition might refuse for its size gets a
+ * Builds batches of copied records for one partition. A record that the partition might reject for its size gets a
  * batch of its own, so that it fails alone.
  */
-record RecordPacker(BatchLimit limit, long timestampMs) {
+record RecordBatcher(BatchLimit limit, long timestampMs) {
     private static final int MAX_SHARED_BYTES = 64 << 10;
 
     /** More than the format adds to a record or a header. */
