@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -78,10 +79,9 @@ final class CutUpload {
         long doneBytes = shares.stream().mapToLong(share -> share.doneBytes).sum();
         job.progress("uploading", doneBytes, Math.max(doneBytes, cut.sizeBytes()), donePartitions, totalPartitions);
         job.retrying(shares.stream()
-                .map(share -> share.error)
-                .filter(error -> !error.isEmpty())
+                .flatMap(share -> share.error.stream())
                 .findFirst()
-                .orElse(""));
+                .map(Failure::message));
         if (shares.stream().allMatch(share -> share.pending.isEmpty())) {
             done.complete(null);
         }
@@ -134,7 +134,7 @@ final class CutUpload {
         private long doneBytes;
         private long respondedNanos = broker.clock().nanos();
         private long progressedNanos = respondedNanos;
-        private String error = "";
+        private Optional<Failure> error = Optional.empty();
 
         Share(int brokerId, List<PartitionAssignment> captured) {
             this.brokerId = brokerId;
@@ -182,7 +182,7 @@ final class CutUpload {
             if (response.getDoneBytes() > doneBytes || !succeeded.isEmpty()) {
                 doneBytes = Math.max(doneBytes, response.getDoneBytes());
                 progressedNanos = respondedNanos;
-                error = "";
+                error = Optional.empty();
             }
             for (UploadedCapture result : succeeded) {
                 pending.remove(result.getGroupId());
@@ -207,7 +207,7 @@ final class CutUpload {
             if (!keepsCut) {
                 throw failure.toException();
             }
-            error = failure.message();
+            error = Optional.of(failure);
         }
 
         private void proceed() throws FailureException {
@@ -217,7 +217,8 @@ final class CutUpload {
             } else if (broker.millisSince(progressedNanos) > RunningJob.MAX_STALL.toMillis()) {
                 throw Failure.of(
                                 ErrorReason.OBJECT_STORE_UNAVAILABLE,
-                                error.isEmpty() ? "broker " + brokerId + " uploads nothing; see its log" : error)
+                                error.map(Failure::message)
+                                        .orElse("broker " + brokerId + " uploads nothing; see its log"))
                         .toException();
             } else {
                 broker.thread().schedule(this::poll, error.isEmpty() ? 0 : TimeUnit.MILLISECONDS.toNanos(RETRY_MS));

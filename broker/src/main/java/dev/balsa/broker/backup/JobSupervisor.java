@@ -95,7 +95,7 @@ public final class JobSupervisor {
                         if (!cause.equals(job.status().getError())) {
                             LOG.info("{} is retrying: {}", name(job.status()), cause);
                         }
-                        job.retrying(cause);
+                        job.retrying(Optional.of(cause));
                     }
                     int failed = thrown == null ? 0 : failures + 1;
                     long nextMs = Backoff.exponential(MIN_BACKOFF_MS, MAX_BACKOFF_MS, failed + 1);

@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -111,13 +112,13 @@ public final class RunningJob {
         boolean isPartial = stored().getJob().getTotalLost() > 0;
         return end(
                 isPartial ? BackupJobState.BACKUP_JOB_STATE_PARTIAL : BackupJobState.BACKUP_JOB_STATE_COMPLETE,
-                "",
+                Optional.empty(),
                 commands);
     }
 
     /** @param error the cause and a remedy */
     public CompletableFuture<Void> fail(String error, ControllerCommand... commands) {
-        return end(BackupJobState.BACKUP_JOB_STATE_FAILED, error, commands);
+        return end(BackupJobState.BACKUP_JOB_STATE_FAILED, Optional.of(error), commands);
     }
 
     public synchronized void phase(String phase) {
@@ -145,8 +146,8 @@ public final class RunningJob {
         status.clearError();
     }
 
-    /** Shows why the job is retrying. */
-    public synchronized void retrying(String error) {
+    /** Shows why the job is retrying, or that it no longer is. */
+    public synchronized void retrying(Optional<String> error) {
         status.setError(shorten(error));
     }
 
@@ -160,7 +161,7 @@ public final class RunningJob {
         return status.build();
     }
 
-    private CompletableFuture<Void> end(BackupJobState state, String error, ControllerCommand... commands) {
+    private CompletableFuture<Void> end(BackupJobState state, Optional<String> error, ControllerCommand... commands) {
         BackupJob progress = status();
         return update(
                 job -> job.toBuilder()
@@ -185,8 +186,9 @@ public final class RunningJob {
                         .isPresent();
     }
 
-    private static String shorten(String error) {
-        return error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS));
+    private static String shorten(Optional<String> error) {
+        return error.map(text -> text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS)))
+                .orElse("");
     }
 
     private static Failure ended() {

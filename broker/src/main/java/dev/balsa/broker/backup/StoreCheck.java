@@ -27,6 +27,7 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,7 +63,7 @@ final class StoreCheck implements StoreWalk.Visitor {
     private final ObjectCorruption.Builder overflow = ObjectCorruption.newBuilder();
     private long candidateSequence;
     private long repaired;
-    private String repairedProblem = "";
+    private @Nullable String repairedProblem;
 
     StoreCheck(BackupDependencies broker, Scope scope) {
         this.broker = broker;
@@ -111,7 +112,7 @@ final class StoreCheck implements StoreWalk.Visitor {
 
     /** Adds the repairs, so that health warns of them. */
     ScrubState.Builder addRepairs(ScrubState.Builder scrub) {
-        return repaired == 0
+        return repairedProblem == null
                 ? scrub
                 : scrub.setRepaired(scrub.getRepaired() + repaired)
                         .setRepairedProblem(repairedProblem)

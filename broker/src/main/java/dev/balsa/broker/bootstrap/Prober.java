@@ -58,7 +58,7 @@ public final class Prober implements AutoCloseable {
         ConnectivityState confirmedIn = ConnectivityState.IDLE;
 
         String endpoint = "";
-        String problem = "";
+        boolean isFailing;
         int failures;
         long sentMs;
         long probedByPeerMs;
@@ -261,7 +261,7 @@ public final class Prober implements AutoCloseable {
         if (reached.put(id, peer.endpoint) == null) {
             reconnects.merge(id, 1, Integer::sum);
         }
-        peer.problem = "";
+        peer.isFailing = false;
         if (!request.getComplete()) {
             peer.confirmed = request;
             if (brokerRunning && peer.channel != null) {
@@ -284,10 +284,10 @@ public final class Prober implements AutoCloseable {
     }
 
     private void report(int id, Peer peer, String problem) {
-        if (peer.problem.isEmpty()) {
+        if (!peer.isFailing) {
             peer.logDueMs = peer.sentMs + FIRST_LOG_MS;
         }
-        peer.problem = problem;
+        peer.isFailing = true;
         if (!brokerRunning && nowMs >= peer.logDueMs) {
             peer.logDueMs = nowMs + LOG_INTERVAL_MS;
             LOG.warn("Cannot reach node {} at {}: {}", id, peer.endpoint, problem);

@@ -2,6 +2,7 @@ package dev.balsa.broker.objectstore;
 
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.objectstore.ObjectStorage.Pool;
+import dev.balsa.broker.objectstore.ObjectStoreStats.Outage;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.log.io.ObjectStoreException.Kind;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -42,7 +44,7 @@ public final class SharedObjectStorage implements ObjectStorage {
      */
     public record Expected(String storeId, List<Integer> nodes) {}
 
-    private record Verdict(Expected expected, boolean isConfirmed, boolean lacksMarker, String problem) {}
+    private record Verdict(Expected expected, boolean isConfirmed, boolean lacksMarker, Optional<String> problem) {}
 
     /** Ends a task before it has changed anything. */
     private static final class NotYetConfirmed extends IOException {}
@@ -85,7 +87,7 @@ public final class SharedObjectStorage implements ObjectStorage {
         this.timer = timer;
         latest = metadata.get();
         changedNanos = nanoTime.getAsLong();
-        verdict = new Verdict(latest, false, false, "");
+        verdict = new Verdict(latest, false, false, Optional.empty());
     }
 
     /** Call it once the broker can reach its peers. */
@@ -106,14 +108,16 @@ public final class SharedObjectStorage implements ObjectStorage {
     @Override
     public ObjectStoreStats stats() {
         ObjectStoreStats stats = storage.stats();
-        String problem = verdict.problem();
+        // A store that is not confirmed serves no reads, but a failed request names the cause more precisely.
+        Optional<Outage> unconfirmed = verdict.problem()
+                .map(problem ->
+                        new Outage(stats.outage().map(Outage::message).orElse(problem), /* affectsReads= */ true));
         return new ObjectStoreStats(
                 stats.requests(),
                 stats.errors(),
                 stats.bytesRead(),
                 stats.bytesWritten(),
-                stats.failure().isEmpty() ? problem : stats.failure(),
-                stats.readsFail() || !problem.isEmpty(),
+                unconfirmed.or(stats::outage),
                 stats.rejectedDeletion());
     }
 
@@ -215,7 +219,7 @@ public final class SharedObjectStorage implements ObjectStorage {
     public void tick() {
         Expected expected = expected();
         ObjectStoreStats stats = stats();
-        long intervalNanos = isConfirmed(expected) && stats.failure().isEmpty() ? PROBE_NANOS : FAILED_PROBE_NANOS;
+        long intervalNanos = isConfirmed(expected) && stats.outage().isEmpty() ? PROBE_NANOS : FAILED_PROBE_NANOS;
         if (probe.isDone() && (!expected.equals(probed) || nanoTime.getAsLong() - probedNanos >= intervalNanos)) {
             probed = expected;
             probedNanos = nanoTime.getAsLong();
@@ -284,7 +288,7 @@ public final class SharedObjectStorage implements ObjectStorage {
                                     + " as node " + nodeId
                                     + "; start them with the same object.store.url, and put a directory on a file system that all nodes share"));
         }
-        conclude(new Verdict(expected, true, false, ""));
+        conclude(new Verdict(expected, true, false, Optional.empty()));
     }
 
     private void requireMarker(ObjectStore store, Expected expected) throws IOException {
@@ -293,20 +297,21 @@ public final class SharedObjectStorage implements ObjectStorage {
             String problem = url() + " on node " + nodeId
                     + " is not this cluster's object store; correct object.store.url, mount the directory that all nodes share, or copy the whole store there. Only if the store is lost for good, create the empty object "
                     + marker + " in the new one";
-            conclude(new Verdict(expected, false, true, problem));
+            conclude(new Verdict(expected, false, true, Optional.of(problem)));
             throw new ObjectStoreException(Kind.MISCONFIGURED, problem);
         }
     }
 
     private IOException unconfirmed(Expected expected, ObjectStoreException cause) {
         boolean waits = isInGrace() && cause.kind() == Kind.UNAVAILABLE;
-        conclude(new Verdict(expected, false, false, waits ? "" : String.valueOf(cause.getMessage())));
+        conclude(new Verdict(
+                expected, false, false, waits ? Optional.empty() : Optional.of(String.valueOf(cause.getMessage()))));
         return waits ? new NotYetConfirmed() : cause;
     }
 
     private synchronized void conclude(Verdict next) {
-        if (!next.problem().isEmpty() && !next.problem().equals(verdict.problem())) {
-            LOG.warn("The object store is not usable: {}", next.problem());
+        if (next.problem().isPresent() && !next.problem().equals(verdict.problem())) {
+            LOG.warn("The object store is not usable: {}", next.problem().get());
         }
         verdict = next;
     }

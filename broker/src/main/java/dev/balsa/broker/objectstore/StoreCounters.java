@@ -1,5 +1,6 @@
 package dev.balsa.broker.objectstore;
 
+import dev.balsa.broker.objectstore.ObjectStoreStats.Outage;
 import dev.balsa.log.io.ObjectStoreException;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,20 +21,20 @@ final class StoreCounters {
     final LongAdder bytesRead = new LongAdder();
     final LongAdder bytesWritten = new LongAdder();
     private final LongAdder errors = new LongAdder();
-    private volatile String readFailure = "";
-    private volatile String otherFailure = "";
+    private volatile Optional<Outage> readFailure = Optional.empty();
+    private volatile Optional<Outage> otherFailure = Optional.empty();
     private volatile Optional<ObjectStoreStats.Rejection> rejectedDeletion = Optional.empty();
 
     void succeeded(Access access, String key) {
         if (access == Access.READ) {
-            readFailure = "";
+            readFailure = Optional.empty();
         } else if (access == Access.DELETE) {
             // A policy can allow deletions in some folders only.
             rejectedDeletion =
                     rejectedDeletion.filter(rejection -> !rejection.probeKey().equals(ObjectKeys.probeBeside(key)));
         }
         if (access != Access.OPTIONAL) {
-            otherFailure = "";
+            otherFailure = Optional.empty();
         }
     }
 
@@ -44,22 +45,21 @@ final class StoreCounters {
             rejectedDeletion = Optional.of(new ObjectStoreStats.Rejection(ObjectKeys.probeBeside(key), message));
         } else if (access == Access.READ) {
             errors.increment();
-            readFailure = message;
+            readFailure = Optional.of(new Outage(message, /* affectsReads= */ true));
         } else if (!isRejected || access != Access.OPTIONAL) {
             errors.increment();
-            otherFailure = message;
+            otherFailure = Optional.of(new Outage(message, /* affectsReads= */ false));
         }
     }
 
     ObjectStoreStats stats() {
-        String reads = readFailure;
+
         return new ObjectStoreStats(
                 requests.sum(),
                 errors.sum(),
                 bytesRead.sum(),
                 bytesWritten.sum(),
-                reads.isEmpty() ? otherFailure : reads,
-                /* readsFail= */ !reads.isEmpty(),
+                readFailure.or(() -> otherFailure),
                 rejectedDeletion);
     }
 }

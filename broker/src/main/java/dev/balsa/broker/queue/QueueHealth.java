@@ -30,7 +30,7 @@ public record QueueHealth(QueueSampler sampler) implements HealthCheck {
 
     private static List<Problem> findStalled(int brokerId, List<QueueSampler.Sample> samples) {
         List<QueueSampler.Sample> stalled = samples.stream()
-                .filter(sample -> !sample.stats().problem().isEmpty())
+                .filter(sample -> sample.stats().problem().isPresent())
                 .toList();
         if (stalled.isEmpty()) {
             return List.of();
@@ -38,7 +38,7 @@ public record QueueHealth(QueueSampler sampler) implements HealthCheck {
         QueueSampler.Sample first = stalled.getFirst();
         String message = "the queue of group " + TopicName.quoted(first.queue().group()) + " on " + first.partition()
                 + (stalled.size() > 1 ? " (one of " + stalled.size() + " affected)" : "") + ": "
-                + first.stats().problem();
+                + first.stats().problem().orElseThrow();
         return List.of(stalled(brokerId, message));
     }
 

@@ -42,7 +42,7 @@ public final class BrokerTls {
     private final InstantSource clock;
     private final AtomicLong nextRejectionLogMs = new AtomicLong();
     private final Reloadable<TlsContexts> contexts;
-    private String lastProblem = "";
+    private @Nullable String lastProblem;
     private Instant nextExpiryWarning = Instant.MIN;
 
     /** @throws IOException if a file is unusable, or the other brokers would reject this one */
@@ -135,7 +135,7 @@ public final class BrokerTls {
             if (contexts.reload()) {
                 LOG.info("Reloaded the TLS files; this node's certificate expires at {}", expiry());
             }
-            lastProblem = "";
+            lastProblem = null;
         } catch (IOException | RuntimeException e) {
             String problem = String.valueOf(e.getMessage());
             if (!problem.equals(lastProblem)) {

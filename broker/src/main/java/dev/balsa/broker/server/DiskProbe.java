@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,22 +20,22 @@ final class DiskProbe {
     /** Returns the error of the first directory that cannot be synced within the timeout, or null if all can. */
     static @Nullable String failure(FileIo files, List<Path> directories, Duration timeout) {
         for (Path directory : directories) {
-            CompletableFuture<String> error = new CompletableFuture<>();
+            CompletableFuture<Optional<String>> error = new CompletableFuture<>();
             Thread.ofPlatform().name("balsa-disk-probe").daemon().start(() -> {
                 try {
                     files.syncDirectory(directory);
-                    error.complete("");
+                    error.complete(Optional.empty());
                 } catch (IOException e) {
-                    error.complete(e.toString());
+                    error.complete(Optional.of(e.toString()));
                 }
             });
-            String result = error.completeOnTimeout(
-                            "no response within " + timeout.toMillis() + " ms",
+            Optional<String> result = error.completeOnTimeout(
+                            Optional.of("no response within " + timeout.toMillis() + " ms"),
                             timeout.toMillis(),
                             TimeUnit.MILLISECONDS)
                     .join();
-            if (!result.isEmpty()) {
-                return directory + " cannot be synced: " + result;
+            if (result.isPresent()) {
+                return directory + " cannot be synced: " + result.get();
             }
         }
         return null;

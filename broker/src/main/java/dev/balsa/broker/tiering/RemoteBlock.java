@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A downloaded block of a remote segment. It lists the batches that have passed verification, so corrupt ones leave
@@ -27,7 +28,7 @@ final class RemoteBlock implements RemoteCache.Value {
     private final BlockIndex.Range range;
     private final byte[] bytes;
     private final List<Batch> batches = new ArrayList<>();
-    private String corruption = "";
+    private @Nullable String corruption;
 
     private record Batch(EntryHeader header, int at) {
         int end() {
@@ -111,7 +112,7 @@ final class RemoteBlock implements RemoteCache.Value {
 
     @Override
     public boolean isIntact() {
-        return corruption.isEmpty();
+        return corruption == null;
     }
 
     private void verify() {

@@ -38,8 +38,8 @@ final class TieringLeader {
     private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(16);
 
     /** @param sinceNanos from when the age of the lag counts */
-    record Progress(long lagBytes, long sinceNanos, String error) {
-        static final Progress NONE = new Progress(0, 0, "");
+    record Progress(long lagBytes, long sinceNanos, Optional<String> error) {
+        static final Progress NONE = new Progress(0, 0, Optional.empty());
     }
 
     private final ReplicaContext replica;
@@ -56,7 +56,7 @@ final class TieringLeader {
     private @Nullable Runnable completed;
 
     private @Nullable Step failedStep;
-    private String failure = "";
+    private Optional<String> failure = Optional.empty();
     private int failures;
     private boolean hasJustFailed;
     private long retryNanos;
@@ -131,16 +131,16 @@ final class TieringLeader {
         boolean isStoring = replica.log().storedIndex() < replica.state().appliedIndex();
         ClusterTime time = replica.broker().retention().clock().now();
         TieringPlan plan = plan(policy, time.expiryMs(policy.tiering().localRetentionMs()), time);
-        String obstacle = obstacle(policy, plan);
+        Optional<String> obstacle = obstacle(policy, plan);
         List<Step> steps = drop().map(List::of).orElse(plan.steps()).stream()
                 .filter(step -> obstacle.isEmpty() || !(step instanceof Step.Upload))
                 .toList();
         if (failedStep != null && !steps.contains(failedStep)) {
             failedStep = null;
-            failure = "";
+            failure = Optional.empty();
         }
         long nowNanos = replica.broker().clock().nanos();
-        publish(plan, obstacle.isEmpty() ? failure : obstacle, nowNanos, time);
+        publish(plan, obstacle.or(() -> failure), nowNanos, time);
         long backoffNanos = hasJustFailed ? retryNanos - nowNanos : 0;
         long checkMs = replica.broker().retention().settings().checkIntervalMs();
         if (isStoring || !steps.isEmpty()) {
@@ -185,31 +185,34 @@ final class TieringLeader {
                 time.plausibleUntilMs());
     }
 
-    /** Returns why the options cannot be followed, or an empty string. */
-    private String obstacle(RetentionPolicy policy, TieringPlan plan) {
+    /** Returns why the options cannot be followed. */
+    private Optional<String> obstacle(RetentionPolicy policy, TieringPlan plan) {
         if (policy.compaction() != null && plan.steps().isEmpty()) {
-            return "the partition has tiered records, so it is neither compacted nor uploaded; set cleanup.policy=delete, or"
-                    + " delete them with remote.storage.enable=false and remote.log.delete.on.disable=true";
+            return Optional.of(
+                    "the partition has tiered records, so it is neither compacted nor uploaded; set cleanup.policy=delete, or"
+                            + " delete them with remote.storage.enable=false and remote.log.delete.on.disable=true");
         }
         if (replica.state().compaction().isCompacted()) {
-            return "a partition that has been compacted, or rewritten to remove queue state, cannot be tiered; turn"
-                    + " remote.storage.enable off, or copy the records to a new topic";
+            return Optional.of(
+                    "a partition that has been compacted, or rewritten to remove queue state, cannot be tiered; turn"
+                            + " remote.storage.enable off, or copy the records to a new topic");
         }
         long remoteOffset = section.remote().endOffset();
         long firstOffset = replica.reads().startOffset();
         if (replica.reads().startsLate()) {
             // An upload from here would make every replica delete its earlier segments, and forget the remote ones.
-            return "the leader lacks the offsets "
+            return Optional.of("the leader lacks the offsets "
                     + Math.max(remoteOffset, replica.log().deletedOffset()) + " to " + (firstOffset - 1)
                     + ", and serves no earlier ones; start the partition's other brokers or, if no replica has those"
-                    + " records, give them up with `balsa topic delete-records --before " + firstOffset + "`";
+                    + " records, give them up with `balsa topic delete-records --before " + firstOffset + "`");
         }
         return plan.lagBytes() > 0 && uploads.isExhausted()
-                ? "uploads have stopped, because the leader " + uploads.limit().describe()
-                : "";
+                ? Optional.of("uploads have stopped, because the leader "
+                        + uploads.limit().describe())
+                : Optional.empty();
     }
 
-    private void publish(TieringPlan plan, String error, long nowNanos, ClusterTime time) {
+    private void publish(TieringPlan plan, Optional<String> error, long nowNanos, ClusterTime time) {
         long waitedNanos = progress.lagBytes() == 0 ? 0 : nowNanos - progress.sinceNanos();
         long ageNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, time.stampMs() - plan.closedMs()));
         progress = new Progress(plan.lagBytes(), nowNanos - Math.min(waitedNanos, ageNanos), error);
@@ -333,11 +336,12 @@ final class TieringLeader {
                     uploads.objects().suspect(logObject(segment).getKey());
                 }
             }
-            failure = (step instanceof Step.Upload ? "an upload has failed: " : "segments are not deleted: ")
+            String message = (step instanceof Step.Upload ? "an upload has failed: " : "segments are not deleted: ")
                     + Objects.requireNonNullElse(cause.getMessage(), cause.toString());
             if (failedStep == null) {
-                LOG.warn("{}: {}", replica.log(), failure);
+                LOG.warn("{}: {}", replica.log(), message);
             }
+            failure = Optional.of(message);
             failedStep = step;
             retryNanos =
                     replica.broker().clock().nanos() + Backoff.exponential(RETRY_NANOS, MAX_RETRY_NANOS, ++failures);

@@ -14,7 +14,7 @@ public final class UploadHealth implements HealthCheck {
     public List<Problem> checkCluster(Cluster cluster) {
         List<PartitionHealth> lagging = cluster.partitions().stream()
                 .filter(partition -> partition.tiering().uploadLagMs() > MAX_UPLOAD_LAG.toMillis()
-                        || !partition.tiering().error().isEmpty())
+                        || partition.tiering().error().isPresent())
                 .toList();
         if (lagging.isEmpty()) {
             return List.of();
@@ -23,8 +23,7 @@ public final class UploadHealth implements HealthCheck {
                 .mapToLong(partition -> partition.tiering().uploadLagBytes())
                 .sum();
         String cause = lagging.stream()
-                .map(partition -> partition.tiering().error())
-                .filter(error -> !error.isEmpty())
+                .flatMap(partition -> partition.tiering().error().stream())
                 .findFirst()
                 .orElse("uploads are more than " + MAX_UPLOAD_LAG.toMinutes()
                         + " min behind; check the bandwidth to the object store");

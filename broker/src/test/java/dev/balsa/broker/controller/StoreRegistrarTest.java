@@ -18,6 +18,7 @@ import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +47,7 @@ class StoreRegistrarTest {
         assertEquals("", settle());
         store.setDown(false);
         assertNotEquals("", settle());
-        assertEquals("", storage.stats().failure());
+        assertEquals(Optional.empty(), storage.stats().outage());
     }
 
     @Test
@@ -54,7 +55,7 @@ class StoreRegistrarTest {
         String id = settle();
         store = new MemoryObjectStore();
         assertNotEquals(id, settle());
-        assertEquals("", storage.stats().failure());
+        assertEquals(Optional.empty(), storage.stats().outage());
     }
 
     @ParameterizedTest
@@ -69,13 +70,13 @@ class StoreRegistrarTest {
                         : MetadataRecords.tieredTopicChanged(UUID.randomUUID(), false));
         store = new MemoryObjectStore();
         assertEquals(id, settle());
-        assertTrue(storage.stats().failure().contains("is not this cluster's object store"));
+        assertTrue(storage.stats().outage().orElseThrow().message().contains("is not this cluster's object store"));
 
         for (var object : original.entrySet()) {
             store.put(object.getKey(), object.getValue());
         }
         assertEquals(id, settle());
-        assertEquals("", storage.stats().failure());
+        assertEquals(Optional.empty(), storage.stats().outage());
     }
 
     /** Returns the committed id of the store. */

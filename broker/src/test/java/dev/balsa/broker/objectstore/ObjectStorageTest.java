@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -83,14 +84,14 @@ class ObjectStorageTest {
         advance(2);
         tasks.forEach(task -> assertFails(Kind.UNAVAILABLE, "did not respond", task));
         assertFails(Kind.UNAVAILABLE, "earlier requests", upload(storage));
-        assertNotEquals("", storage.stats().failure());
+        assertNotEquals(Optional.empty(), storage.stats().outage());
         storage.submit(Pool.READ, objects -> objects.head("other")).get();
 
         release.run();
         Awaitility.await()
                 .untilAsserted(() -> assertDoesNotThrow(() -> upload(storage).get()));
         assertEquals(Set.of("a"), store.contents("").keySet());
-        assertEquals("", storage.stats().failure());
+        assertEquals(Optional.empty(), storage.stats().outage());
     }
 
     @ParameterizedTest
@@ -113,8 +114,8 @@ class ObjectStorageTest {
         hung.await();
         advance(31);
         assertFails(Kind.UNAVAILABLE, "did not respond", task);
-        assertNotEquals("", storage.stats().failure());
-        assertEquals(isRead, storage.stats().readsFail());
+        assertNotEquals(Optional.empty(), storage.stats().outage());
+        assertEquals(isRead, storage.stats().outage().orElseThrow().affectsReads());
         release.run();
     }
 
@@ -177,7 +178,7 @@ class ObjectStorageTest {
         assertFails(Kind.MISCONFIGURED, "not this cluster's", upload(second));
         assertFails(Kind.UNAVAILABLE, "nodes [2, 3]", upload(first));
         assertEquals(Map.of(), store.contents("a"));
-        assertTrue(first.stats().failure().contains("nodes [2, 3]"));
+        assertTrue(first.stats().outage().orElseThrow().message().contains("nodes [2, 3]"));
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.queue.leader.QueueStats;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -90,7 +91,7 @@ class QueueMetricsTest {
                         0,
                         0,
                         0,
-                        ""));
+                        Optional.empty()));
     }
 
     private void poll(QueueSampler.Sample... samples) {

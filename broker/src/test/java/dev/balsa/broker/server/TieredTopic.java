@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
@@ -100,7 +101,9 @@ record TieredTopic(LocalBrokers brokers, MemoryObjectStore store, String name) {
         eventually(() -> {
             TieringStatus status = status();
             assertEquals(
-                    new TieringStatus(segments, status.remoteBytes(), status.localStartOffset(), 0, 0, ""), status);
+                    new TieringStatus(
+                            segments, status.remoteBytes(), status.localStartOffset(), 0, 0, Optional.empty()),
+                    status);
         });
     }
 

@@ -275,7 +275,7 @@ class RemoteReadTest {
         fixture.clock.advanceMs(1_000);
         fixture.replica.listener().onTick(fixture.clock.nanos());
 
-        assertTrue(fixture.replica.tiering().error().contains("lacks the offsets 3 to 4"));
+        assertTrue(fixture.replica.tiering().error().orElseThrow().contains("lacks the offsets 3 to 4"));
     }
 
     private void leadWithTieredRecords() throws IOException {

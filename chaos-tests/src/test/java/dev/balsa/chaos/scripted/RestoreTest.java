@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -171,8 +172,11 @@ class RestoreTest {
 
     @Test
     void everyFailedReplicaIsReportedAsFailed() {
-        var failed =
-                new RestoreProgress(new PartitionId("orders", 0), 0, 1, "no store", RestoreProgress.Cause.TRANSIENT);
+        var failed = new RestoreProgress(
+                new PartitionId("orders", 0),
+                0,
+                1,
+                Optional.of(new RestoreProgress.Delay("no store", RestoreProgress.Cause.TRANSIENT)));
         Replicas replicas = original.broker(1).node().broker().replicas();
         var agent = new RestoreAgent(
                 () -> image(original),

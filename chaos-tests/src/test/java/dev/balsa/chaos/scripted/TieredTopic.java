@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** A topic of one partition that is tiered unless its options say otherwise. Each large record fills a segment. */
@@ -87,14 +88,16 @@ record TieredTopic(ScriptedCluster cluster, String name) {
     }
 
     void awaitError(String part) {
-        cluster.eventually(() -> assertTrue(status().error().contains(part), status()::toString));
+        cluster.eventually(() -> assertTrue(status().error().orElse("").contains(part), status()::toString));
     }
 
     void awaitUploaded(int segments) {
         cluster.eventually(() -> {
             TieringStatus status = status();
             assertEquals(
-                    new TieringStatus(segments, status.remoteBytes(), status.localStartOffset(), 0, 0, ""), status);
+                    new TieringStatus(
+                            segments, status.remoteBytes(), status.localStartOffset(), 0, 0, Optional.empty()),
+                    status);
         });
     }
 

@@ -10,6 +10,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -134,19 +135,13 @@ public final class Interception {
 
         /** Describes a success in a partition. */
         public Effect effect(String topic, int partition, long firstOffset, long endOffset, int leaderEpoch) {
-            return new Effect(topic, topicIds.apply(topic), partition, firstOffset, endOffset, leaderEpoch, "");
+            return new Effect(
+                    topic, topicIds.apply(topic), partition, firstOffset, endOffset, leaderEpoch, Optional.empty());
         }
 
         /** Describes an error in a partition. */
         public Effect failed(String topic, int partition, Failure failure) {
-            return new Effect(
-                    topic,
-                    topicIds.apply(topic),
-                    partition,
-                    -1,
-                    -1,
-                    0,
-                    failure.reason().name());
+            return new Effect(topic, topicIds.apply(topic), partition, -1, -1, 0, Optional.of(failure.reason()));
         }
 
         private InjectedError apply(RequestAction action, boolean isApplied) throws FailureException {

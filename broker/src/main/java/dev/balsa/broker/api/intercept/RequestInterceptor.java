@@ -1,6 +1,8 @@
 package dev.balsa.broker.api.intercept;
 
+import dev.balsa.common.error.ErrorReason;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -23,7 +25,7 @@ public interface RequestInterceptor {
      * @param firstOffset the first offset written, fetched or accepted; -1 if there is none, as with {@code acks=0}
      * @param endOffset the offset after the last such one, or the committed offset
      * @param leaderEpoch of the append; 0 if unknown, as for a deduplicated retry
-     * @param error the name of an error reason, or empty
+     * @param error present if the request has failed in the partition
      */
     record Effect(
             String topic,
@@ -32,7 +34,7 @@ public interface RequestInterceptor {
             long firstOffset,
             long endOffset,
             int leaderEpoch,
-            String error) {}
+            Optional<ErrorReason> error) {}
 
     /**
      * Called before the request has any effect, by the broker that received it from the client.

@@ -1,17 +1,21 @@
 package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.metadata.PartitionId;
+import java.util.Optional;
 
 /**
  * A local replica that is being built from a backup.
  *
  * @param totalBytes without tiered segments; 0 until it is known
- * @param error why it is retrying, or empty
+ * @param delay present while the replica is retrying
  */
-public record RestoreProgress(PartitionId id, long doneBytes, long totalBytes, String error, Cause cause) {
+public record RestoreProgress(PartitionId id, long doneBytes, long totalBytes, Optional<Delay> delay) {
+    /** The error of the latest attempt. */
+    public record Delay(String message, Cause cause) {}
+
     /** The kind of an error. */
     public enum Cause {
-        /** There is none, or it may pass. */
+        /** It may pass. */
         TRANSIENT,
         /** An object of the backup is missing, corrupt or malformed. */
         BACKUP,

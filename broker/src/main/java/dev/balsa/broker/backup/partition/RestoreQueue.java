@@ -1,6 +1,7 @@
 package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.backup.partition.RestoreProgress.Cause;
+import dev.balsa.broker.backup.partition.RestoreProgress.Delay;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaInitializer;
 import dev.balsa.broker.error.Failure;
@@ -200,7 +201,7 @@ public final class RestoreQueue implements ReplicaInitializer {
                     dependencies.producers(),
                     source.get(),
                     assignment.partition().replicas());
-            report(replica, "", Cause.TRANSIENT);
+            report(replica, Optional.empty());
             queued.add(replica);
         }
     }
@@ -314,7 +315,7 @@ public final class RestoreQueue implements ReplicaInitializer {
         ReplicaRestore restore = Objects.requireNonNull(replica.restore);
         try {
             Persist write = restore.accept(content);
-            report(replica, "", Cause.TRANSIENT);
+            report(replica, Optional.empty());
             if (restore.isComplete()) {
                 active.remove(replica);
             }
@@ -331,25 +332,24 @@ public final class RestoreQueue implements ReplicaInitializer {
 
     /** @param minRepeats how often the error must recur before its cause is reported */
     private void fail(Waiting replica, String error, Cause cause, int minRepeats) {
-        RestoreProgress before = replica.progress;
-        if (before == null || before.error().isEmpty()) {
+        Optional<Delay> before = Optional.ofNullable(replica.progress).flatMap(RestoreProgress::delay);
+        if (before.isEmpty()) {
             LOG.warn("{}: the restore is delayed: {}", replica.log, error);
         }
         // A single bad response of the store must not end the restore.
-        replica.repeats = before != null && before.error().equals(error) ? replica.repeats + 1 : 0;
-        report(replica, error, replica.repeats >= minRepeats ? cause : Cause.TRANSIENT);
+        replica.repeats = before.isPresent() && before.get().message().equals(error) ? replica.repeats + 1 : 0;
+        report(replica, Optional.of(new Delay(error, replica.repeats >= minRepeats ? cause : Cause.TRANSIENT)));
         replica.hasFailed = true;
         replica.retryNanos = dependencies.clock().nanos() + RETRY_NANOS;
     }
 
-    private static void report(Waiting replica, String error, Cause cause) {
+    private static void report(Waiting replica, Optional<Delay> delay) {
         ReplicaRestore restore = Objects.requireNonNull(replica.restore);
         GroupDescriptor descriptor = replica.log.descriptor();
         replica.progress = new RestoreProgress(
                 new PartitionId(descriptor.topic(), descriptor.partition()),
                 restore.doneBytes(),
                 restore.totalBytes(),
-                error,
-                cause);
+                delay);
     }
 }

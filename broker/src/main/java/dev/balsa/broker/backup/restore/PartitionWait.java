@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -75,7 +76,7 @@ final class PartitionWait {
                 .flatMap(report -> report.getReplicasList().stream())
                 .collect(Collectors.groupingBy(RestoringReplica::getGroupId));
         List<PartitionId> waiting = new ArrayList<>();
-        String error = "";
+        Optional<String> error = Optional.empty();
         long doneBytes = 0;
         for (RestorePlan.Partition partition : plan.partitions()) {
             PartitionId id = partition.id();
@@ -104,7 +105,7 @@ final class PartitionWait {
             for (RestoringReplica replica : replicas) {
                 // Only the first errors of a broker have their causes.
                 if (error.isEmpty() && !replica.getError().isEmpty()) {
-                    error = id + ": " + replica.getError();
+                    error = Optional.of(id + ": " + replica.getError());
                 }
                 if (replica.getPermanent() && !led.contains(group)) {
                     throw Failure.of(ErrorReason.OBJECT_CORRUPT, id + ": " + replica.getError())
@@ -114,7 +115,8 @@ final class PartitionWait {
         }
         quietPolls = building.isEmpty() ? quietPolls + 1 : 0;
         if (quietPolls > MAX_QUIET_POLLS && !waiting.isEmpty()) {
-            error = waiting.getFirst() + " has no leader; start its brokers, or cancel the restore and repeat it";
+            error = Optional.of(
+                    waiting.getFirst() + " has no leader; start its brokers, or cancel the restore and repeat it");
         }
         int total = plan.partitions().size();
         job.progress("restoring partitions", doneBytes, plan.sizeBytes(), total - waiting.size(), total);

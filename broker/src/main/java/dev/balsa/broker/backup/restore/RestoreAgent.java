@@ -65,10 +65,11 @@ public record RestoreAgent(
                 RestoringReplica.Builder replica = response.addReplicasBuilder()
                         .setGroupId(assignment.partition().group().value())
                         .setDoneShare((double) progress.doneBytes() / Math.max(1, progress.totalBytes()));
-                if (!progress.error().isEmpty()) {
-                    replica.setError(errors++ < MAX_ERRORS ? progress.error() : "see the logs of its brokers")
-                            .setPermanent(progress.cause() == RestoreProgress.Cause.BACKUP)
-                            .setLacksSpace(progress.cause() == RestoreProgress.Cause.SPACE);
+                if (progress.delay().isPresent()) {
+                    RestoreProgress.Delay delay = progress.delay().get();
+                    replica.setError(errors++ < MAX_ERRORS ? delay.message() : "see the logs of its brokers")
+                            .setPermanent(delay.cause() == RestoreProgress.Cause.BACKUP)
+                            .setLacksSpace(delay.cause() == RestoreProgress.Cause.SPACE);
                 }
             }
         }

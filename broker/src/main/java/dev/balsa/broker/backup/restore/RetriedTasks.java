@@ -6,6 +6,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.Backoff;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Repeats the tasks of a job through outages, for as long as the job runs. */
@@ -60,7 +61,7 @@ final class RetriedTasks extends RestoreTasks {
                             }
                             // Short waits, as for an election, are normal.
                             if (delayMs >= MAX_DELAY_MS / 4) {
-                                job.retrying(failure.message());
+                                job.retrying(Optional.of(failure.message()));
                             }
                             attempt(task, result, retries + 1, failures);
                         },

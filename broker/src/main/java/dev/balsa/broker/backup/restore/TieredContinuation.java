@@ -34,8 +34,8 @@ final class TieredContinuation {
             long lastIndex,
             List<TransactionReplay.Event> events) {}
 
-    /** @param corruption why a segment with the offset is unusable, or empty */
-    private record Choice(Optional<Scanned> best, String corruption, long corruptEndOffset) {}
+    /** @param corruption why a segment with the offset is unusable */
+    private record Choice(Optional<Scanned> best, Optional<String> corruption, long corruptEndOffset) {}
 
     private final PartitionSalvage salvage;
     private final RestoreTasks tasks;
@@ -146,7 +146,7 @@ final class TieredContinuation {
     private Choice choose(RestoreStore store, List<NeededObject> candidates, long from, int minTerm)
             throws IOException {
         List<Scanned> usable = new ArrayList<>();
-        String corruption = "";
+        Optional<String> corruption = Optional.empty();
         long corruptEndOffset = from;
         for (NeededObject candidate : candidates) {
             try {
@@ -154,11 +154,13 @@ final class TieredContinuation {
                         .filter(one -> one.firstTerm >= minTerm)
                         .ifPresent(usable::add);
             } catch (ObjectStoreException e) {
-                Optional<String> confirmed = e.isMissingOrCorrupt()
+                corruption = e.isMissingOrCorrupt()
                         ? store.findCorruption(candidate.object(), /* reads= */ true)
                         : Optional.empty();
-                corruption = confirmed.orElseThrow(() -> new ObjectStoreException(
-                        ObjectStoreException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e));
+                if (corruption.isEmpty()) {
+                    throw new ObjectStoreException(
+                            ObjectStoreException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+                }
                 corruptEndOffset = Math.max(corruptEndOffset, candidate.endOffset());
             }
         }
@@ -223,7 +225,7 @@ final class TieredContinuation {
                 .filter(start -> start > from)
                 .min()
                 .orElse(Math.max(choice.corruptEndOffset, salvage.endOffset()));
-        String cause = choice.corruption.isEmpty() ? "the store has no segment with these records" : choice.corruption;
+        String cause = choice.corruption.orElse("the store has no segment with these records");
         if (endOffset <= from || !salvage.mayPassGap(from, endOffset, cause)) {
             return CompletableFuture.completedFuture(false);
         }

@@ -5,7 +5,7 @@ import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
-import dev.balsa.broker.objectstore.ObjectStoreStats;
+import dev.balsa.broker.objectstore.ObjectStoreStats.Outage;
 import dev.balsa.common.config.ConfigKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,18 +54,17 @@ public record ObjectStoreHealth(ObjectStorage objects, List<User> users) impleme
         if (users.stream().noneMatch(User::needsStore)) {
             return Optional.empty();
         }
-        ObjectStoreStats stats = objects.stats();
-        Optional<String> lastFailure = Optional.of(stats.failure()).filter(cause -> !cause.isEmpty());
+        Optional<Outage> outage = objects.stats().outage();
         // A probe that succeeds does not outweigh a consumer that is stuck.
         Optional<String> readFailure = objects.url().isEmpty()
                 ? Optional.of("it has none; set object.store.url and restart it")
                 : users.stream()
                         .flatMap(user -> user.failingRead().stream())
                         .findFirst()
-                        .or(() -> lastFailure.filter(_ -> stats.readsFail()));
+                        .or(() -> outage.filter(Outage::affectsReads).map(Outage::message));
         boolean affectsClients = readFailure.isPresent() && users.stream().anyMatch(User::servesRemoteRecords);
         return readFailure
-                .or(() -> lastFailure)
+                .or(() -> outage.map(Outage::message))
                 .map(cause -> new Problem(
                         affectsClients ? Problem.Severity.ERROR : Problem.Severity.WARNING,
                         "OBJECT_STORE_UNAVAILABLE",

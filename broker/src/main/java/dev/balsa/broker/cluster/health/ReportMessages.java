@@ -66,7 +66,7 @@ final class ReportMessages {
                     .setLocalStartOffset(tiering.localStartOffset())
                     .setUploadLagBytes(tiering.uploadLagBytes())
                     .setUploadLagMs(tiering.uploadLagMs())
-                    .setError(tiering.error());
+                    .setError(tiering.error().orElse(""));
         }
         if (replica.haltReason() != null) {
             wire.setHaltReason(replica.haltReason());
@@ -140,7 +140,7 @@ final class ReportMessages {
                 wire.getLocalStartOffset(),
                 wire.getUploadLagBytes(),
                 wire.getUploadLagMs(),
-                wire.getError());
+                Optional.of(wire.getError()).filter(error -> !error.isEmpty()));
     }
 
     private static BrokerReport.Progress decode(GetReportResponse.Progress wire) {

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -66,7 +67,7 @@ public final class HaltRecovery {
 
         volatile long dueNanos;
         volatile boolean isHalted;
-        volatile String report = "";
+        volatile Optional<String> report = Optional.empty();
         EntryId lastCommitted = EntryId.ZERO;
         boolean isStopped;
 
@@ -133,10 +134,9 @@ public final class HaltRecovery {
     /** Describes a few replicas that are halted or were within a day, the former first, with causes and remedies. */
     public List<String> reports() {
         Map<Boolean, List<String>> byHalted = replicas.values().stream()
-                .filter(replica -> !replica.report.isEmpty())
                 .collect(Collectors.partitioningBy(
                         replica -> replica.isHalted,
-                        Collectors.mapping(replica -> replica.report, Collectors.toList())));
+                        Collectors.flatMapping(replica -> replica.report.stream(), Collectors.toList())));
         return Stream.of(true, false)
                 .flatMap(isHalted -> byHalted.getOrDefault(isHalted, List.of()).stream())
                 .limit(MAX_REPORTED)
@@ -202,7 +202,7 @@ public final class HaltRecovery {
     private void recordHalt(Replica replica, String cause) {
         replica.history.onHalted(cause, dependencies.clock().nanos());
         replica.isHalted = true;
-        replica.report = replica.history.describe() + "; the broker is recovering it";
+        replica.report = Optional.of(replica.history.describe() + "; the broker is recovering it");
         retryAfter(replica, replica.log == null ? Duration.ZERO : replica.history.delay());
     }
 
@@ -377,8 +377,8 @@ public final class HaltRecovery {
 
     private static void report(Replica replica, String state) {
         String report = replica.history.describe() + "; " + state;
-        if (!report.equals(replica.report)) {
-            replica.report = report;
+        if (!replica.report.equals(Optional.of(report))) {
+            replica.report = Optional.of(report);
             LOG.warn("On this broker, {}", report);
         }
     }

@@ -62,7 +62,7 @@ final class OutboundConnection implements PeerStream.Listener {
     private long connectingSinceNanos;
     private long lastSentNanos;
     private long nextWarningNanos;
-    private String lastRejection = "";
+    private @Nullable String lastRejection;
     private volatile boolean isUp;
     private volatile int peerMaxBatchBytes;
 
@@ -268,7 +268,7 @@ final class OutboundConnection implements PeerStream.Listener {
         isUp = true;
         isPeerSeen = false;
         retries = 0;
-        lastRejection = "";
+        lastRejection = null;
         lastSentNanos = dependencies.clock().nanos();
         LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
         if (type == ConnectionType.CONTROL) {

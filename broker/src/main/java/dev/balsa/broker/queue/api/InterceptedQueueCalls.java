@@ -80,7 +80,7 @@ record InterceptedQueueCalls(Interception interception, DeliveryDependencies sha
                             receipt.offset(),
                             receipt.offset() + 1,
                             0,
-                            ""));
+                            Optional.empty()));
         } catch (FailureException e) {
             // The response reports the malformed receipt.
             return Optional.empty();

@@ -219,7 +219,7 @@ public final class QueuePartitions {
                 .setStartOffset(stats.startOffset())
                 .setEndOffset(stats.endOffset())
                 .setLeaderEpoch(stats.leaderEpoch())
-                .setProblem(stats.problem())
+                .setProblem(stats.problem().orElse(""))
                 .setCounts(QueueCounts.newBuilder()
                         .setBacklog(stats.backlog())
                         .setLocked(stats.locked())

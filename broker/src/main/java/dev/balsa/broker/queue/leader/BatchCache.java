@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -169,13 +170,13 @@ final class BatchCache {
         return isNew;
     }
 
-    String problem() {
+    Optional<String> problem() {
         return failure != null
                         && failures >= LASTING_FAILURES
                         && clock.nanos() - retryNanos < REPORT_NANOS
                         && failedOffset >= host.reads().startOffset()
-                ? "offset " + failedOffset + " cannot be read: " + failure.message()
-                : "";
+                ? Optional.of("offset " + failedOffset + " cannot be read: " + failure.message())
+                : Optional.empty();
     }
 
     /** Returns the span with an offset below the end of the log, or null if it is not ready. */

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -57,7 +58,7 @@ final class DeadLetterPath {
     /** The first record that waits for a transaction. */
     private @Nullable AwaitedRecord awaited;
 
-    private String lastError = "";
+    private Optional<String> lastError = Optional.empty();
     private int inFlight;
     private long inFlightBytes;
     private int pauses;
@@ -259,7 +260,7 @@ final class DeadLetterPath {
     private void retry(RecordRange range, String error) {
         host.branches().mark(RareBranch.DEAD_LETTER_RETRIED);
         failing.add(range.firstOffset());
-        lastError = "the record at offset " + range.firstOffset() + " cannot be dead-lettered: " + error;
+        lastError = Optional.of("the record at offset " + range.firstOffset() + " cannot be dead-lettered: " + error);
         working.schedule(range, clock.inMs(Backoff.exponential(MIN_RETRY_MS, MAX_RETRY_MS, pauses + 1)));
         // The pause bounds the rate of attempts when thousands of dead letters fail.
         if (clock.nanos() >= pausedUntilNanos) {
@@ -268,15 +269,15 @@ final class DeadLetterPath {
         }
     }
 
-    String problem() {
+    Optional<String> problem() {
         if (!failing.isEmpty()) {
             return lastError;
         }
         return awaited == null || clock.nanos() < awaited.reportNanos()
-                ? ""
-                : "the record at offset " + awaited.offset()
+                ? Optional.empty()
+                : Optional.of("the record at offset " + awaited.offset()
                         + " cannot be dead-lettered before its transaction and all earlier ones have ended; see"
-                        + " `balsa transaction list`";
+                        + " `balsa transaction list`");
     }
 
     void freeBatches() {

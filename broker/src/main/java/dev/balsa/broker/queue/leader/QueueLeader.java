@@ -14,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -84,8 +85,8 @@ final class QueueLeader {
 
     CompletableFuture<QueueStats> describe(QueuePolicy policy) {
         QueueLeaderState queue = queues.get(policy.queueId());
-        String problem = queue == null ? "" : queue.problem();
-        return reporter.describe(policy, queue, diskFull == null ? problem : diskFull.message());
+        Optional<String> problem = queue == null ? Optional.empty() : queue.problem();
+        return reporter.describe(policy, queue, diskFull == null ? problem : Optional.of(diskFull.message()));
     }
 
     void onMetadataChanged() {

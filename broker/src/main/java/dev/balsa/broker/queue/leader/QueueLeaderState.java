@@ -10,6 +10,7 @@ import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -316,8 +317,8 @@ final class QueueLeaderState {
         return keys == null ? 0 : keys.blocked();
     }
 
-    String problem() {
-        return deadLetters.problem().isEmpty() ? selector.problem() : deadLetters.problem();
+    Optional<String> problem() {
+        return deadLetters.problem().or(selector::problem);
     }
 
     /** No round runs until there is space, and the queues of other partitions need the memory meanwhile. */

@@ -7,6 +7,7 @@ import dev.balsa.broker.queue.state.RecordStatus;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +33,8 @@ final class QueueReporter {
     }
 
     /** Counts deleted records as expired even before a round has finished them. Never fails. */
-    CompletableFuture<QueueStats> describe(QueuePolicy policy, @Nullable QueueLeaderState queue, String problem) {
+    CompletableFuture<QueueStats> describe(
+            QueuePolicy policy, @Nullable QueueLeaderState queue, Optional<String> problem) {
         QueueState state = Objects.requireNonNullElseGet(
                 host.committed().queues().find(policy.queueId()),
                 () -> new QueueState(Math.min(policy.startOffset(), host.reads().highWatermark())));

@@ -1,12 +1,14 @@
 package dev.balsa.broker.queue.leader;
 
+import java.util.Optional;
+
 /**
  * The state of a queue in one partition. The counts are those of {@code QueueCounts} in {@code queue.proto}.
  *
  * @param startOffset all earlier records are finished
  * @param endOffset the offset at which deliveries stop
  * @param lostDeadLetters the part of {@code expired} that awaited a dead letter
- * @param problem why records cannot be delivered or dead-lettered, with a remedy; empty if they can
+ * @param problem why records cannot be delivered or dead-lettered, with a remedy
  */
 public record QueueStats(
         long queueId,
@@ -25,7 +27,7 @@ public record QueueStats(
         long expired,
         long redelivered,
         long lostDeadLetters,
-        String problem) {
+        Optional<String> problem) {
     QueueStats withOldestAgeMs(long ageMs) {
         return new QueueStats(
                 queueId,

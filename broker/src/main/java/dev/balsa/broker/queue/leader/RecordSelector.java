@@ -6,6 +6,7 @@ import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordRange;
 import dev.balsa.broker.queue.state.RecordStatus;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the records that a queue delivers next, lowest offset first. Event loop only. */
@@ -196,19 +197,21 @@ final class RecordSelector {
         return true;
     }
 
-    /** Why records cannot be delivered, or an empty string. */
-    String problem() {
+    /** Returns why records cannot be delivered. */
+    Optional<String> problem() {
         KeyOrder keys = working.keys();
         if (keys != null && keys.unknownLock().isPresent()) {
-            return "the locked record at offset " + keys.unknownLock().getAsLong()
-                    + " was deleted, so its key is unknown; deliveries resume when it is acknowledged or its lock expires";
+            return Optional.of(
+                    "the locked record at offset " + keys.unknownLock().getAsLong()
+                            + " was deleted, so its key is unknown; deliveries resume when it is acknowledged or its lock expires");
         }
         long blocked = keys == null ? 0 : keys.blocked();
         String hottestKey = keys == null || blocked == 0 ? "" : ", of which " + keys.describeHottestKey();
         // A share that is full of locked records only slows the consumers down.
         if (isShortOfMemory && waiting() + blocked > state.count(RecordStatus.ACQUIRED)) {
-            return "later records wait, because the queue's share of the broker's memory is used up by unfinished records"
-                    + hottestKey + "; finish them, delete unused queues or give the broker a larger heap";
+            return Optional.of(
+                    "later records wait, because the queue's share of the broker's memory is used up by unfinished records"
+                            + hottestKey + "; finish them, delete unused queues or give the broker a larger heap");
         }
         boolean hasReady = keys == null
                 ? working.firstAvailable() != null
@@ -216,7 +219,7 @@ final class RecordSelector {
         if (hasReady || room() > 0 || freeLocks() <= 0 || state.nextOffset() >= endOffset()) {
             return cache.problem();
         }
-        return "later records wait, because " + MAX_UNFINISHED + " are unfinished" + hottestKey
-                + "; accept or reject them, or shorten their delays";
+        return Optional.of("later records wait, because " + MAX_UNFINISHED + " are unfinished" + hottestKey
+                + "; accept or reject them, or shorten their delays");
     }
 }

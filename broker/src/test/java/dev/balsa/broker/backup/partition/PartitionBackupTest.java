@@ -266,7 +266,7 @@ class PartitionBackupTest {
         assertNull(late.replica(COPY));
         assertEquals(
                 RestoreProgress.Cause.BACKUP,
-                late.restores.progress().getFirst().cause());
+                late.restores.progress().getFirst().delay().orElseThrow().cause());
 
         cluster.commit(MetadataRecords.restoreFinished(cluster.topic(COPY).id()));
         cluster.runUntil(() -> files(1, COPY, ".log").equals(files(3, COPY, ".log")));
@@ -328,13 +328,18 @@ class PartitionBackupTest {
         cluster.store.setDown(true);
         cluster.create("other", null, 1);
         cluster.leader("other");
-        assertFalse(node.restores.progress().getFirst().error().isEmpty());
+        assertFalse(node.restores.progress().getFirst().delay().isEmpty());
         assertNotEquals(
                 RestoreProgress.Cause.BACKUP,
-                node.restores.progress().getFirst().cause());
+                node.restores.progress().getFirst().delay().orElseThrow().cause());
         node.disk.leaveFree(0);
         cluster.store.setDown(false);
-        cluster.runUntil(() -> node.restores.progress().getFirst().cause() == RestoreProgress.Cause.SPACE);
+        cluster.runUntil(() -> node.restores
+                .progress()
+                .getFirst()
+                .delay()
+                .filter(delay -> delay.cause() == RestoreProgress.Cause.SPACE)
+                .isPresent());
         node.disk.leaveFree(1 << 30);
 
         assertEquals(cluster.read(SOURCE), cluster.read(COPY));

@@ -40,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -178,11 +179,11 @@ class QueueLeaderTest {
         Receipt held = holdFirstOf("a".repeat(RecordSelector.MAX_UNFINISHED) + "b");
         expectNext();
         assertEquals(9_999, queue.stats().blocked());
-        assertTrue(queue.stats().problem().contains("10000 have the key of the record at offset 0"));
+        assertTrue(queue.stats().problem().orElseThrow().contains("10000 have the key of the record at offset 0"));
         queue.ack("", held.ack(RELEASE, 0));
         queue.ack(queue.receive(9).getFirst(), ACCEPT);
         expectNext(1L, 10_000L);
-        assertEquals("", queue.stats().problem());
+        assertEquals(Optional.empty(), queue.stats().problem());
     }
 
     @Test
@@ -294,7 +295,7 @@ class QueueLeaderTest {
             assertNotNull(queue.await(queue.start("", 1)).acquireFailure());
             queue.advanceMs(1_000);
         }
-        assertTrue(queue.stats().problem().startsWith("offset 0 cannot be read"));
+        assertTrue(queue.stats().problem().orElseThrow().startsWith("offset 0 cannot be read"));
         assertEquals(1, queue.stats().backlog());
     }
 
@@ -341,7 +342,7 @@ class QueueLeaderTest {
         queue.attempts.get(2).done().complete(null);
         queue.settle();
         assertEquals(1, queue.stats().deadLettered());
-        assertTrue(queue.stats().problem().contains("too large"));
+        assertTrue(queue.stats().problem().orElseThrow().contains("too large"));
 
         queue.deleteBefore(2);
         queue.failOver();
@@ -428,11 +429,11 @@ class QueueLeaderTest {
         assertEquals(ErrorReason.DISK_FULL, queue.failure(queue.start("", 1)).reason());
         assertEquals(ErrorReason.DISK_FULL, queue.failure(queue.start("", 1)).reason());
         assertEquals(0, queue.stats().locked());
-        assertTrue(queue.stats().problem().contains("too full"));
+        assertTrue(queue.stats().problem().orElseThrow().contains("too full"));
         assertEquals(replica.queueMemory.maxStateBytes(), replica.queueMemory.records.freeBytes());
         replica.group.rejectProposals(null);
         queue.advanceMs(1_000);
-        assertEquals("", queue.stats().problem());
+        assertEquals(Optional.empty(), queue.stats().problem());
         assertEquals(1, queue.receive(1).getFirst().count());
     }
 

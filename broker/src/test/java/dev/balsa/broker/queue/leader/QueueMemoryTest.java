@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,10 +98,10 @@ class QueueMemoryTest {
             assertEquals(List.of(), queue.receive(1));
             queue.advanceMs(1_000);
         }
-        assertTrue(queue.stats().problem().contains("larger heap"));
+        assertTrue(queue.stats().problem().orElseThrow().contains("larger heap"));
         memory.largeRecords.add(-1L << 30);
         assertFalse(queue.receive(2).isEmpty());
-        assertEquals("", queue.stats().problem());
+        assertEquals(Optional.empty(), queue.stats().problem());
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.balsa.broker.queue.leader.QueueFixture.Receipt;
 import dev.balsa.testing.Copy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -104,12 +105,12 @@ class StateSharesTest {
         memory.state.add(FREE_BYTES);
         postpone(ID, queue.receive(1_000));
         var watch = queue.queues.watch(ID, 1);
-        assertTrue(queue.stats().problem().contains("share of the broker's memory"));
+        assertTrue(queue.stats().problem().orElseThrow().contains("share of the broker's memory"));
         assertFalse(watch.isDone());
         memory.state.add(-FREE_BYTES);
         queue.advanceMs(1_000);
         assertTrue(watch.isDone());
-        assertEquals("", queue.stats().problem());
+        assertEquals(Optional.empty(), queue.stats().problem());
     }
 
     @Test

@@ -242,9 +242,9 @@ public final class Evidence {
             // The error was injected, and is known by the name that the client saw.
             return attempt;
         }
-        boolean isTransient =
-                ErrorReason.named(effect.error()).map(ErrorReason::isRetriable).orElse(false);
-        return attempt.with(isTransient ? Attempt.Outcome.FAILED : Attempt.Outcome.REJECTED, effect.error(), rule);
+        ErrorReason reason = effect.error().get();
+        return attempt.with(
+                reason.isRetriable() ? Attempt.Outcome.FAILED : Attempt.Outcome.REJECTED, reason.name(), rule);
     }
 
     /** Records that the client had disconnected before its response. */
