@@ -51,7 +51,7 @@ public final class BackupParticipant implements AutoCloseable {
     private static final long UPLOAD_WAIT_MS = 500;
     private static final CutResult DONE = CutResult.getDefaultInstance();
 
-    /** ReadIndex wakes a quiescent group, and thousands at once would delay the heartbeats of the active ones. */
+    /** ReadIndex wakes a quiescent Raft group, and thousands at once would delay the heartbeats of the active ones. */
     private static final int MAX_CONCURRENT_READS = 512;
 
     /** The local replicas of all kinds. */

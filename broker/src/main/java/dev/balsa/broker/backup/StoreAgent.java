@@ -74,7 +74,7 @@ public record StoreAgent(
         return page.build();
     }
 
-    /** Returns the committed log start offsets of those groups that have a replica on this broker. */
+    /** Returns the committed log start offsets of those Raft groups that have a replica on this broker. */
     GetLogStartsResponse logStarts(List<Long> groupIds) {
         GetLogStartsResponse.Builder response = GetLogStartsResponse.newBuilder();
         for (long groupId : groupIds) {

@@ -33,9 +33,9 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
     }
 
     /**
-     * Returns the groups that have a voter on these brokers and no majority of in-sync voters on the others. A broker
-     * that did not respond counts too: it may be slow, or cut off only from the broker that checked, and still be part
-     * of a quorum.
+     * Returns the Raft groups that have a voter on these brokers and no majority of in-sync voters on the others. A
+     * broker that did not respond counts too: it may be slow, or cut off only from the broker that checked, and still
+     * be part of a quorum.
      */
     public List<PartitionId> atRiskWithout(Collection<Integer> brokers) {
         return Stream.concat(Stream.of(controllers), partitions.stream())

@@ -37,7 +37,7 @@ final class CallAuthentication implements ServerInterceptor {
         this.timer = timer;
     }
 
-    /** Returns the filter that gives each connection its session. */
+    /** Returns the filter that gives each connection its authentication session. */
     ServerTransportFilter filter() {
         return new ServerTransportFilter() {
             @Override

@@ -30,7 +30,7 @@ public record MetadataDelta(
         replicaChanges = List.copyOf(replicaChanges);
     }
 
-    /** Returns the latest task per group for the given replica id, in log order. */
+    /** Returns the latest task per Raft group for the given replica id, in log order. */
     public SequencedMap<RaftGroupId, ReplicaTask> tasksFor(ReplicaId self) {
         SequencedMap<RaftGroupId, ReplicaTask> tasks = new LinkedHashMap<>();
         for (PartitionAssignment assignment : created) {

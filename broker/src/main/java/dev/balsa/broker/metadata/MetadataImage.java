@@ -193,7 +193,7 @@ public record MetadataImage(
     }
 
     /**
-     * Whether the group's partition has been deleted. Ids are allocated in order and never reused, so even a stale
+     * Whether the Raft group's partition has been deleted. Ids are allocated in order and never reused, so even a stale
      * image cannot mistake a new group.
      */
     public boolean isDeleted(RaftGroupId group) {

@@ -68,7 +68,8 @@ import java.util.stream.Stream;
 /**
  * One replica of a partition. Applies committed entries to the {@link PartitionState}, and passes Raft's events to the
  * produce and read paths and then to its {@linkplain ReplicaComponent components}. A producer can read its records as
- * soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the group's event loop.
+ * soon as their commit is acknowledged. Public methods are thread-safe; everything else runs on the Raft group's event
+ * loop.
  */
 public final class PartitionReplica implements TransactionParticipant {
     private final RaftGroup group;

@@ -45,11 +45,12 @@ public interface ReplicaComponent {
     default void onStateChanged() {}
 
     /**
-     * Does periodic work, and tells when more is due if no event occurs; {@link NextTick#NEVER} lets the group sleep.
+     * Does periodic work, and tells when more is due if no event occurs; {@link NextTick#NEVER} lets the Raft group
+     * sleep.
      */
     NextTick tick(long nowNanos);
 
-    /** Whether a request waits in this component, which makes the group's elections more urgent. */
+    /** Whether a request waits in this component, which makes the Raft group's elections more urgent. */
     default boolean hasWaitingClients() {
         return false;
     }

@@ -87,7 +87,7 @@ public final class Replicas {
     /**
      * Fails the replica's pending requests and stops it.
      *
-     * @param whenStopped runs after the group's last callback and write, or immediately if it is not running
+     * @param whenStopped runs after the Raft group's last callback and write, or immediately if it is not running
      */
     public void stop(RaftGroupId group, Runnable whenStopped) {
         PartitionReplica replica = byGroup.remove(group);

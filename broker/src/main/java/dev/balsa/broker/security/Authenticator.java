@@ -79,7 +79,7 @@ public final class Authenticator {
     }
 
     /**
-     * Starts the session of one connection.
+     * Starts the authentication session of one connection.
      *
      * @param host the client's IP address
      * @param chain from {@link BrokerTls#certificates}

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * @param searches scans records, so searches use at most one processor; bounded by the request budget
  * @param validation decompresses produced batches; bounded by the produce budget
  * @param replicas creates and deletes replicas serially; bounded by the replica count
- * @param state writes derived state serially; bounded by the group count
+ * @param state writes derived state serially; bounded by the Raft group count
  * @param repairs overwrites corrupt ranges serially
  * @param coldReads reads segments
  * @param backlogReads reads segments for consumers that are far behind

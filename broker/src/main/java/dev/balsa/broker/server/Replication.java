@@ -22,7 +22,7 @@ import dev.balsa.raft.runtime.MultiRaftHost;
 import java.util.Random;
 import java.util.SplittableRandom;
 
-/** Owns the Raft host, the peer transport, and this broker's view of peer addresses and group leaders. */
+/** Owns the Raft host, the peer transport, and this broker's view of peer addresses and Raft group leaders. */
 final class Replication {
     private static final int MAX_KNOWN_GROUPS = 200_000;
 

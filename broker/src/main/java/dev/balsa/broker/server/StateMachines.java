@@ -185,7 +185,9 @@ final class StateMachines {
         return controllerVoters;
     }
 
-    /** Whether the group has a coordinator replica here that executes no requests. Runs on the group's event loop. */
+    /**
+     * Whether the Raft group has a coordinator replica here that executes no requests. Runs on the group's event loop.
+     */
     boolean isInactiveCoordinator(RaftGroupId group) {
         Coordinator coordinator = coordinators.find(group);
         if (coordinator == null) {

@@ -26,8 +26,8 @@ public final class Effects {
     /**
      * Requests the next snapshot chunk for a peer. Completed by {@link Input.SnapshotRead}.
      *
-     * <p>Position 0 of a new session opens any snapshot at or after the log base, and ends the peer's previous session.
-     * The chunks of a session belong to one snapshot and are requested in order, one at a time.
+     * <p>Position 0 of a new replication session opens any snapshot at or after the log base, and ends the peer's
+     * previous session. The chunks of a session belong to one snapshot and are requested in order, one at a time.
      */
     public record ReadSnapshot(ReplicaId forPeer, long session, long position, int maxBytes) {}
 

@@ -19,7 +19,7 @@ final class FollowerRole implements RoleState {
     private long lastHelloTick = Long.MIN_VALUE / 2;
     private boolean mayFollowHint;
 
-    /** The latest round in which the leader asked this replica to quiesce. Valid while it is in a session. */
+    /** The latest round in which the leader asked this replica to quiesce. Valid while it is in a liveness session. */
     private long quiescedRound;
 
     /** Whether the leader's last message was a sign of an active group, whose election is not paced. */

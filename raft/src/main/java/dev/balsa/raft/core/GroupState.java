@@ -146,7 +146,8 @@ final class GroupState {
     }
 
     /**
-     * Session ids are never reused within a process, so responses to an earlier term or probe are recognized as stale.
+     * The ids of replication sessions are never reused within a process, so responses to an earlier term or probe are
+     * recognized as stale.
      */
     long nextSession() {
         return ++lastSession;
@@ -259,7 +260,7 @@ final class GroupState {
         liveness.withdraw();
     }
 
-    /** Ends quiescence because the leader no longer counts on the session. */
+    /** Ends quiescence because the leader no longer counts on the liveness session. */
     void leaveSession() {
         leaderContactTick = leaderContactTick();
         liveness.leaveSession();

@@ -118,7 +118,7 @@ final class LeaderQuiescence {
         return isQuiescent && !hasAnnouncedClients;
     }
 
-    /** Whether a session has changed so that the leader must wake. Losing a minority does not require it. */
+    /** Whether a liveness session has changed so that the leader must wake. Losing a minority does not require it. */
     boolean mustWake() {
         for (PeerProgress peer : peers.members()) {
             GroupLiveness.Link link = liveness.linkTo(peer.id);
@@ -158,7 +158,8 @@ final class LeaderQuiescence {
     }
 
     /**
-     * Stops counting on the sessions. Must precede any plain heartbeat, since that makes a follower leave its session.
+     * Stops counting on the liveness sessions. Must precede any plain heartbeat, since that makes a follower leave its
+     * session.
      *
      * @return whether the leader was quiescent
      */

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's view of one peer's replication progress, valid for one term. Modeled on etcd's {@code tracker.Progress}.
  *
- * <p>A peer starts in PROBE and moves to REPLICATE when it accepts a request of the current session. A rejection or
- * suspected message loss returns it to PROBE. From either state it enters SNAPSHOT if the entries it needs have been
- * deleted.
+ * <p>A peer starts in PROBE and moves to REPLICATE when it accepts a request of the current replication session. A
+ * rejection or suspected message loss returns it to PROBE. From either state it enters SNAPSHOT if the entries it needs
+ * have been deleted.
  */
 final class PeerProgress {
     enum State {
@@ -39,8 +39,8 @@ final class PeerProgress {
     final InFlightWindow window = new InFlightWindow();
 
     /**
-     * The first session of this object. Responses to earlier sessions are ignored: the peer sent them as an observer
-     * and may have deleted its log since.
+     * The first replication session of this object. Responses to earlier sessions are ignored: the peer sent them as an
+     * observer and may have deleted its log since.
      */
     private final long firstSession;
 
@@ -130,7 +130,7 @@ final class PeerProgress {
         return session;
     }
 
-    /** Whether the session started after this object was created. See {@link #firstSession}. */
+    /** Whether the replication session started after this object was created. See {@link #firstSession}. */
     boolean isOwnSession(long responseSession) {
         return responseSession >= firstSession;
     }

@@ -11,8 +11,8 @@ import java.util.List;
 
 /**
  * Leader side of log replication; drives each {@link PeerProgress}. A rejection, send failure or lost connection
- * returns the peer to PROBE under a new session and clears its in-flight window. Responses from older sessions can only
- * advance the match index, which is valid for the whole term.
+ * returns the peer to PROBE under a new replication session and clears its in-flight window. Responses from older
+ * sessions can only advance the match index, which is valid for the whole term.
  */
 final class Replicator {
     private final GroupState state;

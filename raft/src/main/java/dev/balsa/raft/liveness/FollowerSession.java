@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The follower end of a session: the quiescent followers of one event loop whose leaders share an event loop. Each ping
- * counts as a heartbeat for all of them.
+ * The follower end of a liveness session: the quiescent followers of one event loop whose leaders share an event loop.
+ * Each ping counts as a heartbeat for all of them.
  */
 final class FollowerSession {
     /** @param endpoint identifies the leaders' event loop and process */
@@ -59,7 +59,7 @@ final class FollowerSession {
         }
     }
 
-    /** The tick at which the session lapses without another ping. */
+    /** The tick at which the liveness session lapses without another ping. */
     long dueTick() {
         return isLapsed ? Long.MAX_VALUE : heardTick + lapseTicks;
     }

@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica's part in the sessions and the pacing of its event loop. Ticks count from {@link #start}, like those of
- * the replica's core. No method calls back into the core. Not thread-safe.
+ * One replica's part in the liveness sessions and the pacing of its event loop. Ticks count from {@link #start}, like
+ * those of the replica's core. No method calls back into the core. Not thread-safe.
  */
 public final class GroupLiveness {
     /** A client counts as waiting for this many silence timeouts after its request. */
@@ -17,7 +17,7 @@ public final class GroupLiveness {
 
     private static final long NEVER = Long.MIN_VALUE / 2;
 
-    /** The session through which a quiescent leader follows one peer. */
+    /** The liveness session through which a quiescent leader follows one peer. */
     public final class Link {
         private final LeaderSession session;
 
@@ -35,7 +35,7 @@ public final class GroupLiveness {
             return session.isSilent();
         }
 
-        /** Whether the peer has restarted, has dropped the session, or was absent and is back. */
+        /** Whether the peer has restarted, has dropped the liveness session, or was absent and is back. */
         public boolean isEnded() {
             return session.isEnded();
         }
@@ -216,7 +216,7 @@ public final class GroupLiveness {
         }
     }
 
-    /** Counts on the session that the peer has joined. */
+    /** Counts on the liveness session that the peer has joined. */
     public void link(ReplicaId peer, long sessionId) {
         link(liveness.leaderSession(route(peer), sessionId, timeouts));
     }
@@ -270,7 +270,7 @@ public final class GroupLiveness {
     /**
      * Accepts the pings of the leader's event loop as heartbeats from now on.
      *
-     * @param permitPriority applies if the session lapses
+     * @param permitPriority applies if the liveness session lapses
      */
     public void join(ReplicaId leader, long leaderEndpoint, int leaderTerm, Priority permitPriority) {
         // A term has one leader and one process, so a member never changes its session.
@@ -311,18 +311,20 @@ public final class GroupLiveness {
         return session().refusedTick() - originTick;
     }
 
-    /** Wakes the leader, but stays in the session. */
+    /** Wakes the leader, but stays in the liveness session. */
     public void wakeLeader() {
         notifyLeader(session(), false);
     }
 
-    /** Leaves the session on the replica's own initiative. The session is not renewed until the leader knows. */
+    /**
+     * Leaves the liveness session on the replica's own initiative. The session is not renewed until the leader knows.
+     */
     public void withdraw() {
         notifyLeader(session(), true);
         leaveSession();
     }
 
-    /** Leaves the session silently. Safe only if the leader no longer counts on it. */
+    /** Leaves the liveness session silently. Safe only if the leader no longer counts on it. */
     public void leaveSession() {
         session().members.remove(this);
         session = null;

@@ -5,8 +5,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The leader end of a session: pings one event loop of a peer on behalf of the quiescent leaders that count on it. The
- * session {@link #WATCH} instead waits for the first response of a broker that may be down.
+ * The leader end of a liveness session: pings one event loop of a peer on behalf of the quiescent leaders that count on
+ * it. The session {@link #WATCH} instead waits for the first response of a broker that may be down.
  */
 final class LeaderSession {
     static final long WATCH = 0;

@@ -186,7 +186,7 @@ public final class PeerLiveness {
         transport.accept(route, message);
     }
 
-    /** Never 0, which has a meaning of its own for sessions and notices. */
+    /** Never 0, which has a meaning of its own for liveness sessions and notices. */
     long nextId() {
         lastId += lastId == -1 ? 2 : 1;
         return lastId;

@@ -93,7 +93,8 @@ public sealed interface RaftMessage {
     record InstallSnapshot(int term, long session, SnapshotChunk chunk) implements RaftMessage {}
 
     /**
-     * The sender has staged this session's snapshot up to {@code position}, which decreases if it lost the staged data.
+     * The sender has staged this replication session's snapshot up to {@code position}, which decreases if it lost the
+     * staged data.
      */
     record SnapshotProgress(int term, long session, long position) implements RaftMessage {}
 
@@ -125,7 +126,7 @@ public sealed interface RaftMessage {
     record Quiesce(int term, long round, long commitIndex, long endpoint, boolean hasWaitingClients)
             implements Quiescence {}
 
-    /** The sender has the leader's whole log on disk and has joined this session, which is never 0. */
+    /** The sender has the leader's whole log on disk and has joined this liveness session, which is never 0. */
     record QuiesceResponse(int term, long round, long session, DiskState disk) implements Quiescence {}
 
     /**

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * A pipelined stream of produce requests. Results are sent in write order per partition. After a write fails,
  * later writes to its partition are rejected until the client resumes it.
  *
- * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
+ * <p>The produce session applies backpressure: it asks for the next request only while its in-flight bytes are below a
  * limit, the client reads its responses and its principal is within its quota. Unread responses retain no batches.
  *
  * <p>Requests are validated on the submitting thread, except for compressed batches. All mutable state is confined to a
@@ -46,7 +46,7 @@ public final class ProduceSession {
 
     private static final String REOPEN =
             "; the outcome of in-flight batches is unknown, so open a new stream and retry them";
-    /** The front end's side of a session. Calls are never concurrent and must not block. */
+    /** The front end's side of a produce session. Calls are never concurrent and must not block. */
     public interface Client {
         /** Permits one more call of {@link ProduceSession#submit}. */
         void requestNext();
@@ -118,7 +118,7 @@ public final class ProduceSession {
 
     /**
      * Submits the next request. Calls must not be concurrent. If this throws, the caller must {@link #abort} the
-     * session.
+     * produce session.
      *
      * @param forwarding null to reject the writes for other leaders. Otherwise, which must then hold for all requests
      *     of the session, it creates topics and forwards writes as {@link ProduceApi#produce} does. It then serves one
@@ -206,7 +206,7 @@ public final class ProduceSession {
         maybeRequestNext();
     }
 
-    /** Creates the partition's state, or fails the stream if the session cannot track another partition. */
+    /** Creates the partition's state, or fails the stream if the produce session cannot track another partition. */
     private void track(PartitionId partition) {
         if (partitions.containsKey(partition)) {
             return;

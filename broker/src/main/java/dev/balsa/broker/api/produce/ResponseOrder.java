@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a session's responses for one partition in write order. A later write can complete first if it fails or
+ * Keeps a produce session's responses for one partition in write order. A later write can complete first if it fails or
  * has a lower acknowledgement level. Not thread-safe.
  */
 final class ResponseOrder<R> {

@@ -32,7 +32,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path of every write, whether it is part of a single request or of a session: budget, topic creation,
+ * The path of every write, whether it is part of a single request or of a produce session: budget, topic creation,
  * authorization, routing, validation and forwarding. One instance serves one caller, whose writes it starts in order.
  */
 final class WritePath {

@@ -63,7 +63,7 @@ public final class WriteValidation {
         this.observer = observer;
     }
 
-    /** Creates the sequence for one request or session. */
+    /** Creates the sequence for one request or produce session. */
     TaskSequence newSequence(RequestContext context) {
         return new TaskSequence(pool.forConnectionOf(context.memory()));
     }

@@ -84,8 +84,8 @@ public final class KnownLeaders implements LeaderLookup {
 
     /**
      * Whether the broker is unreachable and others are known to lead the coordinator partitions that it hosts. This
-     * holds seconds before its session expires. Always false without connections to a majority of the nodes, since this
-     * broker may then be the one that is cut off.
+     * holds seconds before its controller session expires. Always false without connections to a majority of the nodes,
+     * since this broker may then be the one that is cut off.
      */
     public boolean hasFailedOver(int brokerId) {
         MetadataImage image = metadata.image();

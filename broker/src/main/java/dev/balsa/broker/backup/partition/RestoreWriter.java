@@ -9,7 +9,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/** Appends committed entries to the logs of one journal whose groups are not running. Worker thread only. */
+/** Appends committed entries to the logs of one journal whose Raft groups are not running. Worker thread only. */
 final class RestoreWriter {
     private final LogWriter writer;
     private final NavigableMap<Long, Runnable> byTicket = new TreeMap<>();

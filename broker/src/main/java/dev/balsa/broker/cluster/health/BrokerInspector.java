@@ -47,7 +47,8 @@ public final class BrokerInspector {
     /**
      * The parts of the broker that are inspected.
      *
-     * @param inactiveCoordinator whether a group is a coordinator that executes no requests; called on its event loop
+     * @param inactiveCoordinator whether a Raft group is a coordinator that executes no requests; called on its event
+     *     loop
      * @param ready supplies {@link BrokerReport#ready}
      * @param tickMs the length of a Raft tick in milliseconds
      */
@@ -110,7 +111,7 @@ public final class BrokerInspector {
         private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
         private final Map<RaftGroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
 
-        /** For each group, the last sample in which this broker led it with a responding majority. */
+        /** For each Raft group, the last sample in which this broker led it with a responding majority. */
         private final Map<RaftGroupId, List<BrokerReport.Progress>> served = new ConcurrentHashMap<>();
 
         private final List<HealthCheck> checks;
@@ -133,7 +134,9 @@ public final class BrokerInspector {
                     .thenComposeAsync(_ -> finishOrRepeat(), scheduler);
         }
 
-        /** Returns the leaders that are not settled, or all groups if any has started, stopped or changed its role. */
+        /**
+         * Returns the leaders that are not settled, or all Raft groups if any has started, stopped or changed its role.
+         */
         private List<RaftGroup> groupsToSample() {
             long version = sources.host().replicaStatsVersion();
             if (version != statsVersion) {
@@ -155,7 +158,7 @@ public final class BrokerInspector {
                     && (replica.waiting() || !replica.progress().stream().allMatch(BrokerReport.Progress::caughtUp));
         }
 
-        /** Runs on the group's event loop. */
+        /** Runs on the Raft group's event loop. */
         private void sample(RaftGroup group) {
             if (clock.nanos() - deadlineNanos >= ABANDON_AFTER.toNanos()) {
                 throw new CancellationException("the event loop is overloaded");

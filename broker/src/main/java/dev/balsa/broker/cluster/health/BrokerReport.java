@@ -51,7 +51,7 @@ public record BrokerReport(
      * A replica hosted by the broker. The offsets are {@link #UNKNOWN} for internal topics.
      *
      * @param voter it is a voter in its own configuration
-     * @param voters the number of voters in that configuration: 0 until a new replica has heard from its group
+     * @param voters the number of voters in that configuration: 0 until a new replica has heard from its Raft group
      * @param waiting it leads a coordinator partition, but does not serve requests yet
      * @param haltReason null unless the replica has halted
      * @param progress on a leader, all replicas including itself; on a follower that served as the leader earlier in

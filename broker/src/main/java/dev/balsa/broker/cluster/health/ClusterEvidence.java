@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * @param reports by broker id
  * @param failures by broker id, the reason for each missing report
  * @param connected the brokers to which the collecting one has Raft connections, and that one itself
- * @param earlier the groups that were serving in an earlier round of the same check
+ * @param earlier the Raft groups that were serving in an earlier round of the same check
  */
 record ClusterEvidence(
         int selfId,
@@ -67,7 +67,9 @@ record ClusterEvidence(
         return bestRound(id, assigned).orFormerLeader();
     }
 
-    /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
+    /**
+     * While leaders are being balanced, every round meets some transfer, so each Raft group needs only one good round.
+     */
     private PartitionEvidence bestRound(RaftGroupId id, List<ReplicaId> assigned) {
         PartitionEvidence latest = new PartitionEvidence(id, assigned, reports, connected);
         return latest.availability().isTransient() ? earlier.getOrDefault(id, latest) : latest;

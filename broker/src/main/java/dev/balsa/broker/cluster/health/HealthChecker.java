@@ -29,8 +29,8 @@ import java.util.stream.Collectors;
 
 /**
  * Runs health checks, on any broker and without the controller. Thread-safe; never blocks. A check repeats its round of
- * reports while a group is electing a leader. Results complete within three seconds, or ten if an election does not
- * end, and fail with {@link ErrorReason#THROTTLED} if too many checks are in flight.
+ * reports while a Raft group is electing a leader. Results complete within three seconds, or ten if an election does
+ * not end, and fail with {@link ErrorReason#THROTTLED} if too many checks are in flight.
  */
 public final class HealthChecker {
     private static final Duration TIMEOUT = BrokerInspector.TIMEOUT.plusMillis(700);
@@ -120,7 +120,9 @@ public final class HealthChecker {
         });
     }
 
-    /** Brokers report at different moments, so a single round can miss the leader of a group even in a transfer. */
+    /**
+     * Brokers report at different moments, so a single round can miss the leader of a Raft group even in a transfer.
+     */
     private CompletableFuture<ClusterEvidence> collectUntilSettled(
             String topic, Map<RaftGroupId, PartitionEvidence> earlier, long startNanos) {
         // A slow round that ends after the wait may hold reports from long before the election was due.

@@ -66,9 +66,10 @@ final class PartitionEvidence {
     }
 
     /**
-     * Returns this evidence, or, if the group only seems to be electing, the view of a leader that served during the
-     * round. A leader waits for a lagging follower before it reports, so frequent transfers can make every round miss
-     * the current leader. That view is a last resort, because it may end before the followers had time to catch up.
+     * Returns this evidence, or, if the Raft group only seems to be electing, the view of a leader that served during
+     * the round. A leader waits for a lagging follower before it reports, so frequent transfers can make every round
+     * miss the current leader. That view is a last resort, because it may end before the followers had time to catch
+     * up.
      */
     PartitionEvidence orFormerLeader() {
         if (availability() != Availability.ELECTING) {

@@ -44,7 +44,7 @@ public final class LocalRecovery {
     private final InstantSource wallClock;
     private final Supplier<List<RaftGroupId>> haltedGroups;
 
-    /** @param haltedGroups the groups with a log here that may be stopped, because they have halted */
+    /** @param haltedGroups the Raft groups with a log here that may be stopped, because they have halted */
     public LocalRecovery(
             ReplicaId self,
             MultiRaftHost host,

@@ -27,8 +27,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides from one round of inspections which groups have lost their majority and how to restore them. Deterministic,
- * so that a repeated or concurrent recovery picks the same replicas.
+ * Decides from one round of inspections which Raft groups have lost their majority and how to restore them.
+ * Deterministic, so that a repeated or concurrent recovery picks the same replicas.
  */
 final class RecoveryPlanner {
     static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
@@ -101,7 +101,7 @@ final class RecoveryPlanner {
                         replica.voters().equals(List.of(replica.id())) && !replica.serving() && !replica.halted());
     }
 
-    /** The groups without a live majority, the metadata group first. */
+    /** The Raft groups without a live majority, the metadata group first. */
     List<LostGroup> lostGroups() {
         List<LostGroup> lost = new ArrayList<>();
         planFromSurvivor(METADATA, survivors.getOrDefault(RaftGroupId.METADATA, List.of()))

@@ -5,7 +5,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import java.util.List;
 
-/** The next action for a group without a live majority. */
+/** The next action for a Raft group without a live majority. */
 public sealed interface RecoveryStep {
     /**
      * Makes {@code replica} the only voter; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}.

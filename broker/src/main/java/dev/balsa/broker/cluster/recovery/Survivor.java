@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param leader null if the replica has not heard from a leader within its election timeout
  * @param serving the replica leads and has committed an entry of its term
- * @param voters in its latest configuration; empty if it has not heard from its group yet
+ * @param voters in its latest configuration; empty if it has not heard from its Raft group yet
  * @param endOffset the offset after its last record, committed or not
  * @param stateIndex the last entry that its producer state reflects, which a snapshot can put ahead of its log; or 0
  * @param compactedOffset the offset after its compacted prefix, which can be ahead of its log too; or 0

@@ -57,8 +57,8 @@ public final class DiskMonitor {
     }
 
     /**
-     * Returns the other brokers with a replica of the group, or all other nodes if the image does not list the group.
-     * An image that stops at corrupt metadata entries may not list any broker yet.
+     * Returns the other brokers with a replica of the Raft group, or all other nodes if the image does not list the
+     * group. An image that stops at corrupt metadata entries may not list any broker yet.
      */
     private static List<Integer> repairSources(
             MetadataImage image, Set<Integer> nodes, int brokerId, RaftGroupId group) {

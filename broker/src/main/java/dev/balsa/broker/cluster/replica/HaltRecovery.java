@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings halted replicas back: it reopens them, and rebuilds those that keep halting from their peers. A log is
- * discarded only after its group has {@linkplain RebuildPeers#release released} the replica. Nothing here is durable.
- * A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica without
- * a log, which is rebuilt in the same way.
+ * discarded only after its Raft group has {@linkplain RebuildPeers#release released} the replica. Nothing here is
+ * durable. A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica
+ * without a log, which is rebuilt in the same way.
  *
  * <p>The public methods are thread-safe. All others run on the worker of {@link ReplicaLifecycle}.
  */
@@ -71,7 +71,7 @@ public final class HaltRecovery {
         EntryId lastCommitted = EntryId.ZERO;
         boolean isStopped;
 
-        /** It waits for its group to stop, or for the responses of its peers. */
+        /** It waits for its Raft group to stop, or for the responses of its peers. */
         volatile boolean isBusy;
 
         Replica(RaftGroupId group, String partition) {
@@ -143,7 +143,9 @@ public final class HaltRecovery {
                 .toList();
     }
 
-    /** Returns the groups that have halted within a day and have a log, although they may not be running right now. */
+    /**
+     * Returns the Raft groups that have halted within a day and have a log, although they may not be running right now.
+     */
     public List<RaftGroupId> groupsWithLogs() {
         return replicas.values().stream()
                 .filter(replica -> {

@@ -45,7 +45,7 @@ public final class RangeRepair {
     /** Rate-limits warnings per log. Worker thread only. */
     private final Map<RaftGroupId, Long> lastWarningNanos = new HashMap<>();
 
-    /** @param peers ids of the other brokers that may have a group's log */
+    /** @param peers ids of the other brokers that may have a Raft group's log */
     public RangeRepair(
             LogDirectories store,
             Function<RaftGroupId, List<Integer>> peers,

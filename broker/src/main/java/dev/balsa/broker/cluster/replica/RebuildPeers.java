@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 public record RebuildPeers(ReplicaId self, PeerCalls peers) {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Serves the requests of other brokers, for the groups on this host. */
+    /** Serves the requests of other brokers, for the Raft groups on this host. */
     public static void serve(PeerHandlers handlers, RaftHost host) {
         handlers.add(
                 RebuildServiceGrpc.getReleaseReplicaMethod(),

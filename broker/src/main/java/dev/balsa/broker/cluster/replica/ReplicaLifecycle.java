@@ -65,7 +65,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private final HaltRecovery halts;
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private final Object lock = new Object();
-    /** The latest task per group. Guarded by {@code lock}. */
+    /** The latest task per Raft group. Guarded by {@code lock}. */
     private Map<RaftGroupId, PendingTask> pending = new LinkedHashMap<>();
 
     private boolean scheduled;
@@ -80,7 +80,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     /** Includes logs that are not running because they await deletion. */
     private final Map<RaftGroupId, GroupLog> localLogs = new ConcurrentSkipListMap<>();
 
-    /** Groups being stopped or deleted. Other tasks for them or their directories must wait. */
+    /** Raft groups being stopped or deleted. Other tasks for them or their directories must wait. */
     private final Map<RaftGroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
 
     /** Assigned replicas that had no log at startup, until they are reported. */

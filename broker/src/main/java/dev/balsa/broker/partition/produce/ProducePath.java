@@ -165,7 +165,7 @@ public final class ProducePath {
         requestRecheck();
     }
 
-    /** Fails the in-flight proposal, because a halted group delivers no further callbacks. */
+    /** Fails the in-flight proposal, because a halted Raft group delivers no further callbacks. */
     public void onHalt() {
         Proposal last = inFlight;
         inFlight = null;

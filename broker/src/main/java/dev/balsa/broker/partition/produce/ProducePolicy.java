@@ -42,7 +42,7 @@ public record ProducePolicy(
     /** Every broker has the memory to decompress a record of this size. */
     private static final int MIN_RECORD_LIMIT_BYTES = 16 << 20;
 
-    /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
+    /** Returns the policy of a Raft group's topic, or the defaults if the topic was deleted. */
     public static ProducePolicy of(
             MetadataImage image,
             RaftGroupId group,

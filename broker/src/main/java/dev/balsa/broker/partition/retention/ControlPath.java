@@ -120,7 +120,9 @@ public final class ControlPath implements ControlLog {
         }
     }
 
-    /** Fails the outstanding proposals, since a stopping group no longer reports on them. They may still commit. */
+    /**
+     * Fails the outstanding proposals, since a stopping Raft group no longer reports on them. They may still commit.
+     */
     public void onHalt() {
         List<Callback> outstanding = List.copyOf(proposing.values());
         proposing.clear();

@@ -32,7 +32,7 @@ public final class TopicPolicies {
         this.stateLogPolicy = stateLogPolicy;
     }
 
-    /** The supplier returns empty while the group is unknown and after its topic is deleted. */
+    /** The supplier returns empty while the Raft group is unknown and after its topic is deleted. */
     public Supplier<Optional<RetentionPolicy>> of(RaftGroupId group) {
         if (group.equals(RaftGroupId.METADATA)) {
             return () -> Optional.of(stateLogPolicy);

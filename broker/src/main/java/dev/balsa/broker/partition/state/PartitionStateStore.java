@@ -16,7 +16,7 @@ public interface PartitionStateStore {
     /**
      * Returns the last saved state, or {@link SavedState#NONE}. Most of many producer rows count as evicted. Blocking.
      *
-     * @throws IOException if it is unreadable; the group must not start
+     * @throws IOException if it is unreadable; the Raft group must not start
      */
     SavedState load(RaftGroupId group) throws IOException;
 
@@ -44,17 +44,19 @@ public interface PartitionStateStore {
 
     /**
      * Writes a change and its applied index atomically, without fsync. Non-blocking. The caller must wait for {@code
-     * whenSaved} before saving the group's next change.
+     * whenSaved} before saving the Raft group's next change.
      *
      * @param whenSaved runs on any thread after the write; never runs if the store fails, which the store reports
      *     itself
      */
     void save(RaftGroupId group, SavedState changes, Runnable whenSaved);
 
-    /** The applied index of the group's snapshot file, or 0. Retention must keep all later entries. Thread-safe. */
+    /**
+     * The applied index of the Raft group's snapshot file, or 0. Retention must keep all later entries. Thread-safe.
+     */
     long durableIndex(RaftGroupId group);
 
-    /** Requests a snapshot file of the group's saved state within seconds. Never blocks. */
+    /** Requests a snapshot file of the Raft group's saved state within seconds. Never blocks. */
     void flushSoon(RaftGroupId group);
 
     /**
@@ -86,6 +88,6 @@ public interface PartitionStateStore {
      */
     void replaceLater(RaftGroupId group, SavedState state, Runnable whenDurable);
 
-    /** Deletes the group's state, after any queued saves. Blocking. */
+    /** Deletes the Raft group's state, after any queued saves. Blocking. */
     void delete(RaftGroupId group) throws IOException;
 }

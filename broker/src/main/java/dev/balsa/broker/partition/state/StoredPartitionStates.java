@@ -62,14 +62,14 @@ public final class StoredPartitionStates implements PartitionStateStore {
 
     private final SnapshotFiles snapshots;
 
-    /** The applied index of the last installed snapshot, by group. */
+    /** The applied index of the last installed snapshot, by Raft group. */
     private final Map<RaftGroupId, Long> replaced = new ConcurrentHashMap<>();
 
     private final Set<RaftGroupId> snapshotsDue = new ConcurrentSkipListSet<>();
     private final AtomicBoolean isSnapshotting = new AtomicBoolean();
 
     /**
-     * @param writer runs tasks serially; at most one save per group is queued
+     * @param writer runs tasks serially; at most one save per Raft group is queued
      * @param failed receives the reason if a write fails
      */
     public StoredPartitionStates(StateStore store, SnapshotFiles snapshots, Executor writer, Consumer<String> failed) {
@@ -88,7 +88,7 @@ public final class StoredPartitionStates implements PartitionStateStore {
         return read(group);
     }
 
-    /** Returns -1 if the group has no complete state. */
+    /** Returns -1 if the Raft group has no complete state. */
     private long appliedIndex(RaftGroupId group) throws IOException {
         byte[] applied = store.get(Family.PRODUCERS, StateKeys.applied(group));
         return applied == null ? -1 : ByteBuffer.wrap(applied).getLong();

@@ -13,8 +13,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the heartbeats of many groups as flat integer arrays. A thousand idle groups exchange tens of thousands per
- * second, and one protobuf message each would dominate an idle broker's CPU time.
+ * Encodes the heartbeats of many Raft groups as flat integer arrays. A thousand idle groups exchange tens of thousands
+ * per second, and one protobuf message each would dominate an idle broker's CPU time.
  */
 final class HeartbeatMapper {
     private static final int REQUEST_FIELDS = 4;

@@ -130,7 +130,7 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     /**
-     * Announces that this broker leads the groups. Skipped while disconnected, since each new connection sends all
+     * Announces that this broker leads the Raft groups. Skipped while disconnected, since each new connection sends all
      * announcements.
      */
     void announce(Collection<RaftGroupId> groups) {

@@ -26,7 +26,7 @@ final class PeerLink implements OutboundConnection.Listener {
 
     private static final long WITHHOLD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Rate-limits drop reports, since each one is processed by every group shared with the peer. */
+    /** Rate-limits drop reports, since each one is processed by every Raft group shared with the peer. */
     private static final long REPORT_PAUSE_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long REPORT_PAUSE_DOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -39,7 +39,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private final AtomicBoolean isCrashReported = new AtomicBoolean();
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
-    /** The groups whose next entry exceeds the peer's memory, and since when. */
+    /** The Raft groups whose next entry exceeds the peer's memory, and since when. */
     private final Map<RaftGroupId, Long> withheld = new ConcurrentHashMap<>();
 
     PeerLink(int peerId, TransportDependencies dependencies, PeerListener listener) {
@@ -86,7 +86,7 @@ final class PeerLink implements OutboundConnection.Listener {
 
     /**
      * An entry from before the peer became a replica, or got a smaller heap, could exhaust its memory at every start.
-     * The group's probes are withheld too, since each would make the leader read the entry again.
+     * The Raft group's probes are withheld too, since each would make the leader read the entry again.
      */
     private boolean withholds(GroupMessage message) {
         Entry large = FrameQueue.largeEntry(message);
@@ -148,7 +148,7 @@ final class PeerLink implements OutboundConnection.Listener {
 
     /**
      * A refused or reset control connection means that the peer process is down. Reporting this, once per outage, lets
-     * its groups fail over in a fraction of the election timeout.
+     * its Raft groups fail over in a fraction of the election timeout.
      */
     @Override
     public void onDisconnected(OutboundConnection connection, DisconnectReason reason, boolean wasUp) {

@@ -11,7 +11,7 @@ import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.message.RaftMessage.SessionState;
 
-/** Converts the messages of quiescent groups and liveness sessions to and from protobuf. */
+/** Converts the messages of quiescent Raft groups and liveness sessions to and from protobuf. */
 final class QuiescenceMapper {
     private QuiescenceMapper() {}
 

@@ -1,6 +1,6 @@
 /**
  * The Raft transport: two gRPC connections per ordered broker pair, which carry batched messages of all groups and
- * leadership claims. Does not interpret Raft messages.
+ * leadership announcements. Does not interpret Raft messages.
  */
 @NullMarked
 package dev.balsa.broker.peer.transport;

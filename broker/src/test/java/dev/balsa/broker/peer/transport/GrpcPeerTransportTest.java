@@ -123,10 +123,10 @@ class GrpcPeerTransportTest {
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
         awaitConnected(one, two);
-        int refusals = one.refused.get();
+        int refusedBefore = one.refused.get();
         int port = two.port();
         two.kill();
-        await().until(() -> one.refused.get() == refusals + 1);
+        await().until(() -> one.refused.get() == refusedBefore + 1);
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
         assertFalse(one.isConnectedTo(two));
         TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS);
@@ -152,9 +152,9 @@ class GrpcPeerTransportTest {
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAt);
         assertTrue(tookMs < 4_000, "connected after " + tookMs + " ms");
 
-        int refusals = one.refused.get();
+        int refusedBefore = one.refused.get();
         again.kill();
-        await().until(() -> one.refused.get() == refusals + 1);
+        await().until(() -> one.refused.get() == refusedBefore + 1);
     }
 
     @Test
