@@ -14,7 +14,10 @@ public interface DataPathHandlers extends PeerHandlers {
      * to the memory budgets of clients. Even this broker's own calls use the network. The handler must not block.
      *
      * @param method one of a service that has no methods of the other kind
+     * @param returnsRecords whether the response holds records, which the handler charges as it reads them
      */
     <Q extends Message, R> void addDataPath(
-            MethodDescriptor<Q, R> method, BiFunction<RequestContext, Q, CompletableFuture<R>> handler);
+            MethodDescriptor<Q, R> method,
+            boolean returnsRecords,
+            BiFunction<RequestContext, Q, CompletableFuture<R>> handler);
 }

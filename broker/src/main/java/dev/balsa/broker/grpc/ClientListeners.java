@@ -13,7 +13,6 @@ import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.record.RecordBatch;
-import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
@@ -126,13 +125,12 @@ public final class ClientListeners {
         private static final Set<String> HOT = Set.of(
                 ProduceServiceGrpc.SERVICE_NAME,
                 FetchServiceGrpc.SERVICE_NAME,
-                QueueDeliveryServiceGrpc.SERVICE_NAME,
                 QueueServiceGrpc.getReceiveMethod().getFullMethodName(),
                 QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName());
 
         @Override
         public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
-            return CallLimiter.includes(HOT, call.getMethodDescriptor()) ? Runnable::run : others;
+            return CallLimiter.isHot(HOT, call.getMethodDescriptor()) ? Runnable::run : others;
         }
     }
 }

@@ -10,6 +10,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.grpc.protocol.UnaryCalls;
+import dev.balsa.broker.peer.transport.DataPathMethod;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
@@ -71,9 +72,13 @@ public final class PeerServices implements DataPathHandlers {
 
     @Override
     public <Q extends Message, R> void addDataPath(
-            MethodDescriptor<Q, R> method, BiFunction<RequestContext, Q, CompletableFuture<R>> handler) {
+            MethodDescriptor<Q, R> method,
+            boolean returnsRecords,
+            BiFunction<RequestContext, Q, CompletableFuture<R>> handler) {
         dataPathServices.add(method.getServiceName());
-        bind(method, (request, observer) -> GrpcCall.serve(observer, call -> handler.apply(call, request)));
+        bind(
+                new DataPathMethod(returnsRecords).mark(method),
+                (request, observer) -> GrpcCall.serve(observer, call -> handler.apply(call, request)));
     }
 
     private <Q, R> void bind(MethodDescriptor<Q, R> method, ServerCalls.UnaryMethod<Q, R> handler) {

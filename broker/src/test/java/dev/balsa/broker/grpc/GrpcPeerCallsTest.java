@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.RedirectException;
@@ -133,10 +135,13 @@ class GrpcPeerCallsTest {
         network.start(
                 CLUSTER,
                 2,
-                handlers -> handlers.addDataPath(PING, (call, _) -> {
-                    principals.add(call.principal());
-                    return response;
-                }));
+                handlers -> handlers.addDataPath(
+                        PING,
+                        /* returnsRecords= */ false,
+                        (call, _) -> {
+                            principals.add(call.principal());
+                            return response;
+                        }));
         Principal client = new Principal("User:alice", 7, 1_234);
 
         network.calls
@@ -146,6 +151,21 @@ class GrpcPeerCallsTest {
         ping(2).join();
 
         assertEquals(List.of(client, Principal.ANONYMOUS), principals);
+    }
+
+    @Test
+    void requestOnTheDataPathMayBeAsLargeAsABatch() throws IOException {
+        network.start(
+                CLUSTER, 2, handlers -> handlers.addDataPath(PING, /* returnsRecords= */ false, (_, _) -> response));
+        var padding =
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[(1 << 20) + 1]));
+        PingRequest large = PingRequest.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(100, padding.build())
+                        .build())
+                .build();
+
+        assertEquals(PONG, network.calls.call(2, PING, large, TIMEOUT_NANOS).join());
     }
 
     @Test

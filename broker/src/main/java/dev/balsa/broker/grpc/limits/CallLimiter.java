@@ -4,6 +4,7 @@ import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.peer.transport.DataPathMethod;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
@@ -58,15 +59,17 @@ public final class CallLimiter implements ServerInterceptor {
             return GrpcErrors.reject(call, throttled("too many calls are open at this broker, or on this connection"));
         }
         call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
-        if (!includes(hot, method)) {
+        if (!isHot(hot, method)) {
             tracer.parseLater();
         }
         return next.startCall(call, headers);
     }
 
-    /** Whether the names include that of the method or of its service. */
-    public static boolean includes(Set<String> names, MethodDescriptor<?, ?> method) {
-        return names.contains(String.valueOf(method.getServiceName())) || names.contains(method.getFullMethodName());
+    /** Whether the names include that of the method or of its service, or it is a peer method of the data path. */
+    public static boolean isHot(Set<String> names, MethodDescriptor<?, ?> method) {
+        return names.contains(String.valueOf(method.getServiceName()))
+                || names.contains(method.getFullMethodName())
+                || DataPathMethod.isMarked(method);
     }
 
     private static MemoryAccount.Priority priority(MethodDescriptor<?, ?> method) {

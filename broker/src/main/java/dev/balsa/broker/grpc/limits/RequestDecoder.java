@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.metadata.BatchLimit;
-import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
+import dev.balsa.broker.peer.transport.DataPathMethod;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
@@ -45,8 +45,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
 
     private static final Set<String> RETURNING_RECORDS = Set.of(
             FetchServiceGrpc.getFetchMethod().getFullMethodName(),
-            QueueServiceGrpc.getReceiveMethod().getFullMethodName(),
-            QueueDeliveryServiceGrpc.getAcquireRecordsMethod().getFullMethodName());
+            QueueServiceGrpc.getReceiveMethod().getFullMethodName());
 
     /** gRPC keeps the stream open until the listener returns. */
     private static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
@@ -79,7 +78,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         isProduce = ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
         isFetch = FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
         hasBatches = isProduce
-                || QueueDeliveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                || DataPathMethod.isMarked(method)
                 || method.getFullMethodName()
                         .equals(TransactionServiceGrpc.getWriteTransactionMethod()
                                 .getFullMethodName());
@@ -109,7 +108,8 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         CallTracer tracer = CallTracer.current();
         // Records are charged as they are read, and streams apply backpressure.
         boolean chargesResponse = method.getType() == MethodDescriptor.MethodType.UNARY
-                && !RETURNING_RECORDS.contains(method.getFullMethodName());
+                && !RETURNING_RECORDS.contains(method.getFullMethodName())
+                && !DataPathMethod.returnsRecords(method);
         LimitedCall<Q, R> call = new LimitedCall<>(unparsed, method, tracer, chargesResponse);
         // The call was charged before its client had logged in.
         tracer.memory().setPrincipal(CallPrincipal.current().name());

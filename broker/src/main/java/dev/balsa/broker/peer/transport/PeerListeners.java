@@ -5,7 +5,6 @@ import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
-import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
@@ -82,7 +81,7 @@ public final class PeerListeners {
                     || DiscoveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || method.getFullMethodName()
                             .equals(QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName())
-                    || QueueDeliveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                    || DataPathMethod.isMarked(method)
                     || ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
             return isNonBlocking ? Runnable::run : null;

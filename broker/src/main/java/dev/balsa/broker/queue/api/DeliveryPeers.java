@@ -41,42 +41,55 @@ public record DeliveryPeers(ForwardingCalls peers) implements LastDeliveries.Pee
 
     /** Serves the calls of other brokers. Acknowledgements arrive as forwarded client requests instead. */
     public void serve(DataPathHandlers handlers, QueueApi api, ShareFetchApi shareFetch, DeadLetterWriter deadLetters) {
-        handlers.addDataPath(QueueDeliveryServiceGrpc.getAcquireRecordsMethod(), (call, request) -> {
-            var partition = request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
-            var demand = new Demand(
-                    call,
-                    request.getMaxRecords(),
-                    request.getMaxBytes(),
-                    request.getLongPoll(),
-                    request.getConcurrent());
-            return api.acquireForPeer(request.getQueueId(), partition, demand)
-                    .thenApply(records -> AcquireRecordsResponse.newBuilder()
-                            .setRecords(records)
-                            .build());
-        });
+        handlers.addDataPath(
+                QueueDeliveryServiceGrpc.getAcquireRecordsMethod(),
+                /* returnsRecords= */ true,
+                (call, request) -> {
+                    var partition =
+                            request.hasPartition() ? OptionalInt.of(request.getPartition()) : OptionalInt.empty();
+                    var demand = new Demand(
+                            call,
+                            request.getMaxRecords(),
+                            request.getMaxBytes(),
+                            request.getLongPoll(),
+                            request.getConcurrent());
+                    return api.acquireForPeer(request.getQueueId(), partition, demand)
+                            .thenApply(records -> AcquireRecordsResponse.newBuilder()
+                                    .setRecords(records)
+                                    .build());
+                });
         handlers.addDataPath(
                 QueueDeliveryServiceGrpc.getWatchQueueMethod(),
+                /* returnsRecords= */ false,
                 (call, request) -> api.watchForPeer(call, request.getQueueId(), request.getWaitMs())
                         .thenApply(_ -> WatchQueueResponse.getDefaultInstance()));
         handlers.addDataPath(
                 QueueDeliveryServiceGrpc.getUndoDeliveriesMethod(),
+                /* returnsRecords= */ false,
                 (_, request) -> api.undoForPeer(request.getQueueId(), request.getDeliveriesList())
                         .thenApply(_ -> UndoDeliveriesResponse.getDefaultInstance()));
-        handlers.addDataPath(QueueDeliveryServiceGrpc.getAppendDeadLettersMethod(), (_, request) -> {
-            var origin = new DeadLetterWriter.Origin(request.getGroup(), request.getSourceTopic());
-            PartitionId target = CommonMessages.partition(request.getTarget());
-            return deadLetters
-                    .append(origin, target, ByteStrings.view(request.getBatch()), request.getAllowanceBytes())
-                    .thenApply(_ -> AppendDeadLettersResponse.getDefaultInstance());
-        });
-        handlers.addDataPath(QueueDeliveryServiceGrpc.getPauseMemberMethod(), (_, request) -> {
-            var member = new ShareMember(request.getGroup(), request.getPrincipal(), request.getMemberId());
-            return shareFetch
-                    .pauseForPeer(
-                            new MemberPause(member, request.getBrokerId(), request.getSequence(), request.getPaused()))
-                    .thenApply(isReady ->
-                            PauseMemberResponse.newBuilder().setReady(isReady).build());
-        });
+        handlers.addDataPath(
+                QueueDeliveryServiceGrpc.getAppendDeadLettersMethod(),
+                /* returnsRecords= */ false,
+                (_, request) -> {
+                    var origin = new DeadLetterWriter.Origin(request.getGroup(), request.getSourceTopic());
+                    PartitionId target = CommonMessages.partition(request.getTarget());
+                    return deadLetters
+                            .append(origin, target, ByteStrings.view(request.getBatch()), request.getAllowanceBytes())
+                            .thenApply(_ -> AppendDeadLettersResponse.getDefaultInstance());
+                });
+        handlers.addDataPath(
+                QueueDeliveryServiceGrpc.getPauseMemberMethod(),
+                /* returnsRecords= */ false,
+                (_, request) -> {
+                    var member = new ShareMember(request.getGroup(), request.getPrincipal(), request.getMemberId());
+                    return shareFetch
+                            .pauseForPeer(new MemberPause(
+                                    member, request.getBrokerId(), request.getSequence(), request.getPaused()))
+                            .thenApply(isReady -> PauseMemberResponse.newBuilder()
+                                    .setReady(isReady)
+                                    .build());
+                });
     }
 
     /** @param partition empty for any that the broker leads */
