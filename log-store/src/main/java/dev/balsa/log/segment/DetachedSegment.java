@@ -3,7 +3,6 @@ package dev.balsa.log.segment;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.ScannedSegment;
 import dev.balsa.log.SegmentExtent;
-import dev.balsa.log.SegmentFormat;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
@@ -28,7 +27,7 @@ public final class DetachedSegment {
 
     private DetachedSegment() {}
 
-    /** As {@link SegmentFormat#scan}. */
+    /** Reads and verifies a whole file. The visitor sees each entry before the later ones have been verified. */
     public static ScannedSegment scan(InputStream file, long sizeBytes, Consumer<Entry> visitor) throws IOException {
         var in = new CheckedInputStream(file, new CRC32C());
         var stats = new SegmentStats(readHeader(in), INDEX_INTERVAL_BYTES);
@@ -85,7 +84,7 @@ public final class DetachedSegment {
                 index.asReadOnlyBuffer());
     }
 
-    /** As {@link SegmentFormat#encode}. */
+    /** Returns the file of a segment with these consecutive entries. */
     public static byte[] encode(List<Entry> entries) {
         Entry first = entries.getFirst();
         var prefix = new LogPrefix(
@@ -103,7 +102,7 @@ public final class DetachedSegment {
         return file.array();
     }
 
-    /** As {@link SegmentFormat#outline}. */
+    /** Returns the outline of the segment that has this {@code .idx} file, or empty if that is corrupt. */
     public static Optional<ScannedSegment.Outline> outline(byte[] indexFile) {
         try {
             SegmentSummary summary =
