@@ -2,6 +2,7 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

@@ -1,10 +1,10 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MetadataExport;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;

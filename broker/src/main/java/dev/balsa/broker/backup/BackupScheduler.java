@@ -1,7 +1,7 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicName;

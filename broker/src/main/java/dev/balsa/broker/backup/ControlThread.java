@@ -1,6 +1,6 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

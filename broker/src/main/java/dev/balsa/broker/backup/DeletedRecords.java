@@ -1,6 +1,6 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;

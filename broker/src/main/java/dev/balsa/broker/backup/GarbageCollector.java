@@ -1,9 +1,9 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ManifestListing;

@@ -2,10 +2,10 @@ package dev.balsa.broker.backup;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.partition.LocalChunks;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;

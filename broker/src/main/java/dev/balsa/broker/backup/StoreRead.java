@@ -1,7 +1,7 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;

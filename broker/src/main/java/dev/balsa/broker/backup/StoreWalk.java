@@ -1,8 +1,8 @@
 package dev.balsa.broker.backup;
 
 import com.google.protobuf.Parser;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.StoredObjects;

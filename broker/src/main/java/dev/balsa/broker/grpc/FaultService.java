@@ -1,11 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.ExpireMemberResponse;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;

@@ -2,9 +2,9 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.RedirectException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.peer.PeerCalls;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;

@@ -2,12 +2,12 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteGroupResponse;
 import dev.balsa.proto.v1.DescribeGroupRequest;

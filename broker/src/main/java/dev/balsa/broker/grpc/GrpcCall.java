@@ -1,11 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Message;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.grpc.protocol.UnaryCalls;

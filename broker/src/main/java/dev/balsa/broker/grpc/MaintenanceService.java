@@ -1,8 +1,8 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.routing.RedirectException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;

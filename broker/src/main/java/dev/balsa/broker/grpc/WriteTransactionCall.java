@@ -1,7 +1,6 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.SplitWrite;
 import dev.balsa.broker.api.transaction.TransactionMessages;
@@ -11,6 +10,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.coordinator.transaction.WriteRequestId;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.partition.produce.ProduceOutcome;

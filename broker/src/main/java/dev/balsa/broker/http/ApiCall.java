@@ -2,10 +2,10 @@ package dev.balsa.broker.http;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.MethodDescriptor;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.grpc.LocalCall;
 import dev.balsa.broker.http.json.RecordFormats;
 import dev.balsa.broker.http.json.RequestParser;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.broker.security.access.Principal;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.DeclaredOption;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;

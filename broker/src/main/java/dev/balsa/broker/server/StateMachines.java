@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.CompactionHealth;
 import dev.balsa.broker.cluster.health.HaltHealth;
@@ -27,6 +26,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.http.metrics.CleanerMetrics;
 import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.HaltMetrics;

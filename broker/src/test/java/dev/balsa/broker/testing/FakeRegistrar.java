@@ -1,7 +1,7 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.PartitionReplica;

@@ -2,7 +2,6 @@ package dev.balsa.chaos.simulated;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin;
@@ -15,6 +14,7 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.simulation.engine.Randomness;

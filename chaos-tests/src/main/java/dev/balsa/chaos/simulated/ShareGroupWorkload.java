@@ -1,9 +1,9 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.simulation.engine.Randomness;

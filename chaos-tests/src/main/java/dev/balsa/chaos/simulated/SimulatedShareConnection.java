@@ -1,7 +1,7 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.queue.api.ShareFetchApi;
 import dev.balsa.broker.queue.api.ShareSessions;
 import dev.balsa.chaos.workload.ClientProcess;

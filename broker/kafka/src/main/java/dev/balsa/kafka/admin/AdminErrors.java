@@ -1,7 +1,7 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

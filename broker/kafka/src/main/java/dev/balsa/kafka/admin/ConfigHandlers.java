@@ -1,7 +1,7 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;

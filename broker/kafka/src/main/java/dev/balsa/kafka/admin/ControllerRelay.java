@@ -1,10 +1,10 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;

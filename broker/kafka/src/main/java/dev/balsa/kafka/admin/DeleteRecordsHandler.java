@@ -1,7 +1,7 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.kafka.protocol.ApiHandler;

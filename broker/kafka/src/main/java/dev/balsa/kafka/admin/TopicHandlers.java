@@ -1,10 +1,10 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;

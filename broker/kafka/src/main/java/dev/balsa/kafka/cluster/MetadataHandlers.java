@@ -1,10 +1,10 @@
 package dev.balsa.kafka.cluster;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;

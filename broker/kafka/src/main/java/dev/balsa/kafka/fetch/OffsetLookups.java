@@ -1,9 +1,9 @@
 package dev.balsa.kafka.fetch;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchApi.FoundOffset;
 import dev.balsa.broker.api.fetch.FetchApi.OffsetKind;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.kafka.protocol.ApiHandler;

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.List;

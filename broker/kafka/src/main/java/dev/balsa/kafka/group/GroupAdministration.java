@@ -1,9 +1,9 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.common.error.ErrorReason;

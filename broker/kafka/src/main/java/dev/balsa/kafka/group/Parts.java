@@ -1,7 +1,7 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.proto.v1.PartitionError;

@@ -1,6 +1,5 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -9,6 +8,7 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.AuthorizedOperations;

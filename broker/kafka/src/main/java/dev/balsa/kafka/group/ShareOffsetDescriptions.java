@@ -1,9 +1,9 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;

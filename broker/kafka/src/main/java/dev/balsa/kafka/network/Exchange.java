@@ -1,8 +1,8 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.limit.Limit;

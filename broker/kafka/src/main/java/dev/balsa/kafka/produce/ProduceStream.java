@@ -1,6 +1,5 @@
 package dev.balsa.kafka.produce;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
@@ -8,6 +7,7 @@ import dev.balsa.broker.api.produce.ProduceSession;
 import dev.balsa.broker.api.produce.WriteCondition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;

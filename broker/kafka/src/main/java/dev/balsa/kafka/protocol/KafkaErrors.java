@@ -1,8 +1,8 @@
 package dev.balsa.kafka.protocol;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import java.util.Arrays;
 import java.util.Map;

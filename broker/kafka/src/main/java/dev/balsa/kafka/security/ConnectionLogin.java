@@ -1,9 +1,9 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.LoginSession;

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.share;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.queue.api.ShareFetchApi;
 import dev.balsa.broker.queue.api.ShareFetchApi.Bounds;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;

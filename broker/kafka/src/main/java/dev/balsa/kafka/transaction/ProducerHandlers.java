@@ -1,8 +1,8 @@
 package dev.balsa.kafka.transaction;
 
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.transaction.ProducersApi;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.Chunks;

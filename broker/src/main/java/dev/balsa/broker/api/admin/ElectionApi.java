@@ -2,7 +2,6 @@ package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.AccessControl;
@@ -11,6 +10,7 @@ import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;

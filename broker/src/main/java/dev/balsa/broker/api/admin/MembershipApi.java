@@ -2,7 +2,6 @@ package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
@@ -15,6 +14,7 @@ import dev.balsa.broker.controller.PartitionMove;
 import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.MetadataImage;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerCalls;

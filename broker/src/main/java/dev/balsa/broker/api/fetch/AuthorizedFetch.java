@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
@@ -9,6 +8,7 @@ import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.api.access.Denials;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;

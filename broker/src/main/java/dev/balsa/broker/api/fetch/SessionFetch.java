@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
@@ -11,6 +10,7 @@ import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.state.Bytes;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
@@ -20,6 +19,7 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.peer.PeerCalls;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
@@ -18,6 +17,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import java.util.HashSet;

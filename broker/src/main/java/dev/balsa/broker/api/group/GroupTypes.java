@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupType;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;

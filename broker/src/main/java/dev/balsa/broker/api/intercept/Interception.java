@@ -1,12 +1,12 @@
 package dev.balsa.broker.api.intercept;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Batch;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
@@ -10,6 +9,7 @@ import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.api.produce.WriteValidation.Prepared;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;

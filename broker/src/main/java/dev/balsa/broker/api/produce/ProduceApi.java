@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.produce;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
@@ -15,6 +14,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.Acks;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.produce;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
@@ -11,6 +10,7 @@ import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.common.concurrent.SerialExecutor;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;

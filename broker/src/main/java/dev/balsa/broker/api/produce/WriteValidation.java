@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.Access;
@@ -10,6 +9,7 @@ import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Acks;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.api.routing;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicImage;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;

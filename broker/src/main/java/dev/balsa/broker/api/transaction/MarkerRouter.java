@@ -2,12 +2,12 @@ package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.api.transaction;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions.Unfinished;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.state.OpenTransaction;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.api.transaction;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions.Unfinished;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;

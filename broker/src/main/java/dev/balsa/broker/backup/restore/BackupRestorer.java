@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.JobRunner;
 import dev.balsa.broker.backup.Restores;
 import dev.balsa.broker.backup.RunningJob;
@@ -8,6 +7,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.error.ErrorReason;

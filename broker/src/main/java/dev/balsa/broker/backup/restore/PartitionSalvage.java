@@ -2,7 +2,6 @@ package dev.balsa.broker.backup.restore;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.LostRanges;
 import dev.balsa.broker.backup.NeededObject;
 import dev.balsa.broker.backup.ObjectRebuild;
@@ -10,6 +9,7 @@ import dev.balsa.broker.backup.partition.CapturedState;
 import dev.balsa.broker.backup.partition.PartitionBackups;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.RunningJob;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.error.ErrorReason;

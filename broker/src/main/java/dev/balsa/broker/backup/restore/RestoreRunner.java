@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.JobRunner;
 import dev.balsa.broker.backup.LostRanges;
 import dev.balsa.broker.backup.RunningJob;
@@ -10,6 +9,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.controller.RestoredSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.backup.RunningJob;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.Backoff;

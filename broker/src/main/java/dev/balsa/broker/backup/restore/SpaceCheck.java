@@ -1,7 +1,7 @@
 package dev.balsa.broker.backup.restore;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.GetRestoreProgressResponse;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ReceiveResponse;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.queue.api;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.queue.leader.AcquiredRange;
 import dev.balsa.broker.queue.leader.PartitionQueues;

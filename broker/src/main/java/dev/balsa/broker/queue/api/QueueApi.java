@@ -1,7 +1,6 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
@@ -11,6 +10,7 @@ import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.Resource;

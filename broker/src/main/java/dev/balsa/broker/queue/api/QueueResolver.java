@@ -1,7 +1,6 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataPropagation;
 import dev.balsa.broker.api.group.GroupTypes;
@@ -9,6 +8,7 @@ import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.QueueImage;

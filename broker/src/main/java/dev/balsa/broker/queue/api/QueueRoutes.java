@@ -1,10 +1,10 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.QueuesImage;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
@@ -9,6 +8,7 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ShareOptions;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.queue.api;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.AccessControl;
@@ -11,6 +10,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.queue.leader.AcquiredRange;
 import dev.balsa.broker.queue.leader.QueueAck;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.queue.api;
 
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.common.net.Backoff;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;

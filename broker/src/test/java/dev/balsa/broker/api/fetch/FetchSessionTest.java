@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.PartitionId;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.error.Futures;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;

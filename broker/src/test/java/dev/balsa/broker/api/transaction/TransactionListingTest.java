@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.KnownLeaders;
@@ -13,6 +12,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;

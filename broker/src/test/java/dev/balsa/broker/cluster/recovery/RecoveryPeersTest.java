@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.grpc.PeerNetworkFixture;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerHandlers;

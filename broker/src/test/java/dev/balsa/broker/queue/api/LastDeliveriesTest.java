@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.queue.api.LastDeliveries.Reservation;
 import dev.balsa.broker.queue.api.ShareFetchApi.Partition;

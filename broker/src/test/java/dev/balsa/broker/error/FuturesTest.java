@@ -1,4 +1,4 @@
-package dev.balsa.broker.api;
+package dev.balsa.broker.error;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

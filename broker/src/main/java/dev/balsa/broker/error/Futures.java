@@ -1,7 +1,5 @@
-package dev.balsa.broker.api;
+package dev.balsa.broker.error;
 
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.concurrent.CancellationException;
