@@ -1,9 +1,12 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.broker.partition.state.CommittedProducers;
+import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateStore;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
@@ -28,4 +31,11 @@ public record PartitionDependencies(
         RetentionDependencies retention,
         LogCleaner cleaner,
         List<PartitionFeature> features,
-        RareBranches branches) {}
+        RareBranches branches) {
+    /** Returns an empty state with the sections of all features. */
+    PartitionState newState(RaftGroupId group, PartitionSettings settings) {
+        return new PartitionState(
+                new CommittedProducers(settings.producerExpiryMs(), states, group),
+                features.stream().map(PartitionFeature::newSection).toList());
+    }
+}

@@ -161,7 +161,13 @@ public final class PartitionReplica implements TransactionParticipant {
         this.components = Stream.concat(
                         Stream.of(new ReplicaHousekeeping(context, compaction, remote)), ofFeatures.stream())
                 .toList();
-        this.snapshots = new PartitionSnapshots(group.id(), state, dependencies.states(), saver, compaction);
+        this.snapshots = new PartitionSnapshots(
+                group.id(),
+                state,
+                () -> dependencies.newState(group.id(), settings),
+                dependencies.states(),
+                saver,
+                compaction);
         this.recovery = new ReplicaRecovery(group, log, state, saver, older -> {
             compaction.abandonFetch();
             restore(older);

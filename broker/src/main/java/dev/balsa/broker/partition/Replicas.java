@@ -5,7 +5,6 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
-import dev.balsa.broker.partition.state.CommittedProducers;
 import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateSaver;
 import dev.balsa.log.PartitionLog;
@@ -71,11 +70,7 @@ public final class Replicas {
     }
 
     private PartitionState load(RaftGroupId group, PartitionSettings settings) throws IOException {
-        PartitionState state = new PartitionState(
-                new CommittedProducers(settings.producerExpiryMs(), dependencies.states(), group),
-                dependencies.features().stream()
-                        .map(PartitionFeature::newSection)
-                        .toList());
+        PartitionState state = dependencies.newState(group, settings);
         try {
             state.restore(dependencies.states().load(group));
         } catch (IllegalArgumentException e) {

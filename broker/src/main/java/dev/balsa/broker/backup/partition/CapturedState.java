@@ -8,6 +8,7 @@ import dev.balsa.broker.partition.state.CompactionState;
 import dev.balsa.broker.partition.state.OpenTransaction;
 import dev.balsa.broker.partition.state.PartitionSnapshotCodec;
 import dev.balsa.broker.partition.state.PartitionState;
+import dev.balsa.broker.partition.state.ProducerRow;
 import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.partition.state.StateRow;
 import dev.balsa.broker.partition.state.TransactionState;
@@ -69,6 +70,9 @@ public record CapturedState(
      */
     public static CapturedState decode(PartitionBackup backup) throws IOException {
         SavedState saved = PartitionSnapshotCodec.decode(backup.getState()::newInput);
+        if (saved.table(ProducerRow.TAG).findAny().isPresent()) {
+            throw new IOException("the partition snapshot is corrupt: a backup cannot contain producers");
+        }
         try {
             SavedQueues queues = SavedQueues.of(saved);
             var _ = QueueStates.of(queues.states());

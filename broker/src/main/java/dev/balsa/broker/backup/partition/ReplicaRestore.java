@@ -139,6 +139,8 @@ public final class ReplicaRestore implements AutoCloseable {
         PartitionBackup backup = target.backup();
         SnapshotMetadata snapshot = null;
         if (lastIndex == 0) {
+            // A replica with a malformed row could not start.
+            var _ = CapturedState.decode(backup);
             states.replace(log.descriptor().group(), PartitionSnapshotCodec.decode(backup.getState()::newInput));
             snapshot = target.snapshot();
         }

@@ -8,6 +8,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ public final class PartitionSnapshots implements GroupSnapshots {
     private final RaftGroupId group;
     private final Prefix prefix;
     private final PartitionState partition;
+    private final Supplier<PartitionState> emptyStates;
     private final PartitionStateStore store;
     private final PartitionStateSaver saver;
     private volatile @Nullable SavedState installed;
@@ -43,9 +45,11 @@ public final class PartitionSnapshots implements GroupSnapshots {
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
     private volatile long stagedPrefixOffset;
 
+    /** @param emptyStates creates a state with the same sections as {@code partition}, on any thread */
     public PartitionSnapshots(
             RaftGroupId group,
             PartitionState partition,
+            Supplier<PartitionState> emptyStates,
             PartitionStateStore store,
             PartitionStateSaver saver,
             Prefix prefix) {
@@ -53,6 +57,7 @@ public final class PartitionSnapshots implements GroupSnapshots {
         this.prefix = prefix;
         this.group = group;
         this.partition = partition;
+        this.emptyStates = emptyStates;
         this.store = store;
     }
 
@@ -75,11 +80,24 @@ public final class PartitionSnapshots implements GroupSnapshots {
     public void stage(SnapshotChunk chunk) throws IOException {
         store.stage(group, chunk);
         if (chunk.isLast()) {
-            SavedState staged = store.staged(group, chunk.metadata().id());
+            SavedState staged = validStaged(chunk.metadata());
             CompactionState compaction = staged == null ? CompactionState.NONE : CompactionState.of(staged);
             stagedPrefixOffset = !compaction.isCompacted()
                     ? 0
                     : Math.max(AppendState.after(chunk.metadata()).nextOffset(), compaction.compactedOffset());
+        }
+    }
+
+    /** Lets every section decode the staged snapshot, because a replica that installed a bad row could not restart. */
+    private @Nullable SavedState validStaged(SnapshotMetadata snapshot) throws IOException {
+        SavedState staged = store.staged(group, snapshot.id());
+        try {
+            if (staged != null) {
+                emptyStates.get().restore(staged);
+            }
+            return staged;
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the snapshot of " + group + " is corrupt: " + e.getMessage(), e);
         }
     }
 
@@ -96,7 +114,7 @@ public final class PartitionSnapshots implements GroupSnapshots {
     @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
         saver.onInstallStarted();
-        SavedState staged = store.staged(group, snapshot.id());
+        SavedState staged = validStaged(snapshot);
         SavedState state = staged == null ? store.load(group) : staged;
         boolean isTooOld = state.appliedIndex() < snapshot.id().index();
         if (isTooOld && staged != null) {

@@ -67,7 +67,11 @@ public interface PartitionStateStore {
      */
     void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException;
 
-    /** Returns the fully staged snapshot with this id, without its producer rows, or null. Blocking. */
+    /**
+     * Returns the fully staged snapshot with this id, without its producer rows, or null. Blocking.
+     *
+     * @throws IOException if its checksum is wrong or a producer row is malformed
+     */
     @Nullable
     SavedState staged(RaftGroupId group, EntryId snapshot) throws IOException;
 

@@ -298,7 +298,9 @@ public final class StoredPartitionStates implements PartitionStateStore {
         }
         List<StateRow> rows = new ArrayList<>();
         long appliedIndex = PartitionSnapshotCodec.decode(staged, row -> {
-            if (row.tag() != ProducerRow.TAG) {
+            if (row.tag() == ProducerRow.TAG) {
+                var _ = decode(group, row);
+            } else {
                 rows.add(row);
             }
         });

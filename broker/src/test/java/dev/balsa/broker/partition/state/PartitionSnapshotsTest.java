@@ -14,6 +14,7 @@ import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
@@ -29,6 +30,8 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica that installs a snapshot has the same producer state as if it had applied every entry. */
 class PartitionSnapshotsTest {
@@ -124,8 +127,7 @@ class PartitionSnapshotsTest {
     @Test
     void stateOlderThanTheLogStartIsDroppedAndRebuiltFromTheRetainedLog() throws IOException {
         ReplicaFixture fixture = new ReplicaFixture();
-        SnapshotMetadata prefix =
-                new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
+        SnapshotMetadata prefix = new SnapshotMetadata(new EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
         fixture.states.replace(
                 GROUP,
                 TestStates.saved(5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
@@ -140,11 +142,23 @@ class PartitionSnapshotsTest {
         MemoryPartitionStates states = new MemoryPartitionStates();
         states.replace(GROUP, TestStates.saved(20, List.of()));
         ReplicaFixture fixture = new ReplicaFixture(PartitionSettings.DEFAULT, states, List.of());
-        SnapshotMetadata prefix =
-                new SnapshotMetadata(new dev.balsa.raft.log.EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
+        SnapshotMetadata prefix = new SnapshotMetadata(new EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
         snapshots(fixture).install(prefix);
         fixture.replica.listener().onSnapshotInstalled(prefix);
         assertEquals(20, saved(states).appliedIndex());
+    }
+
+    /** The tags are those of producers, aborted ranges, compaction, tiered segments and queues. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 16, 17, 18, 19})
+    void rejectsAMalformedRowBeforeTheSnapshotReplacesAnything(int tag) throws IOException {
+        SnapshotMetadata prefix = new SnapshotMetadata(new EntryId(9, 1), 0, Configuration.EMPTY, new byte[0]);
+        byte[] bytes = PartitionSnapshotCodec.encode(new SavedState(9, List.of(StateRow.of(tag, 0, new byte[] {-1}))))
+                .readAllBytes();
+        GroupSnapshots follower = snapshots(new ReplicaFixture());
+
+        assertThrows(IOException.class, () -> follower.stage(new SnapshotChunk(prefix, 0, bytes, true)));
+        assertThrows(IOException.class, () -> follower.install(prefix), "the snapshot is still staged");
     }
 
     @Test
