@@ -12,7 +12,6 @@ import dev.balsa.broker.http.HttpListener;
 import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayInputStream;
@@ -151,10 +150,5 @@ class ConsoleHandlerTest implements NodeAccess {
     @Override
     public BrokerAccess broker() {
         return null;
-    }
-
-    @Override
-    public Samples metrics() {
-        throw new UnsupportedOperationException();
     }
 }

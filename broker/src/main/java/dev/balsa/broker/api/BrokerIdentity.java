@@ -1,6 +1,5 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -10,12 +9,11 @@ public record BrokerIdentity(String clusterId, int brokerId) {
     /** @throws FailureException {@code WRONG_CLUSTER} unless the caller's id is empty or this cluster's */
     public void checkCluster(String expectedClusterId) throws FailureException {
         if (!expectedClusterId.isEmpty() && !expectedClusterId.equals(clusterId)) {
-            throw Failure.of(
-                            ErrorReason.WRONG_CLUSTER,
-                            "the request is for cluster " + TopicName.quoted(expectedClusterId)
-                                    + ", this broker belongs to " + TopicName.quoted(clusterId)
-                                    + "; check the address")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.WRONG_CLUSTER,
+                    "the request is for cluster " + TopicName.quoted(expectedClusterId)
+                            + ", this broker belongs to " + TopicName.quoted(clusterId)
+                            + "; check the address");
         }
     }
 }

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.config.DynamicOptions;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -51,8 +50,7 @@ final class BackupChanges {
             throws FailureException {
         BackupState state = image.backups();
         if (image.isStoreFrozen()) {
-            throw Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE)
-                    .toException();
+            throw new FailureException(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE);
         }
         if (state.backups().size() >= BackupState.MAX_BACKUPS) {
             throw Failures.invalid("the cluster has " + BackupState.MAX_BACKUPS

@@ -1,5 +1,6 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.error.Failure;
@@ -109,7 +110,7 @@ final class BackupCut {
                 .thenCompose(_ -> job.read())
                 .thenCompose(after -> TopicName.INTERNAL.stream()
                                 .anyMatch(name -> before.topic(name) == null && after.topic(name) != null)
-                        ? Futures.failed(Failure.of(ErrorReason.NO_LEADER, "coordinators were created during the cut"))
+                        ? Futures.failed(ErrorReason.NO_LEADER, "coordinators were created during the cut")
                         : CompletableFuture.completedFuture(null));
     }
 
@@ -187,8 +188,7 @@ final class BackupCut {
         return omitted.isEmpty()
                 ? List.of()
                 : List.of("the backup lacks topics that were deleted while it ran: "
-                        + String.join(", ", omitted.stream().limit(MAX_NAMES).toList())
-                        + (omitted.size() > MAX_NAMES ? " and " + (omitted.size() - MAX_NAMES) + " more" : ""));
+                        + Problem.abbreviate(List.copyOf(omitted), MAX_NAMES));
     }
 
     /** By the broker that holds them. */
@@ -229,8 +229,7 @@ final class BackupCut {
                 if (step == CutStep.CUT_STEP_CHECK || tryOmit(partition)) {
                     continue;
                 }
-                return Futures.failed(
-                        Failure.of(ErrorReason.NO_LEADER, partition.id() + " was deleted during the cut"));
+                return Futures.failed(ErrorReason.NO_LEADER, partition.id() + " was deleted during the cut");
             }
             byLeader.computeIfAbsent(broker.leaderOf(partition.id()), _ -> new ArrayList<>())
                     .add(partition);
@@ -256,9 +255,9 @@ final class BackupCut {
             int brokerId, CutStep step, List<PartitionAssignment> partitions, int retries) {
         long remainingMs = timeoutMs - broker.millisSince(startNanos);
         if (remainingMs <= 0 || !job.isActive()) {
-            return Futures.failed(Failure.of(
+            return Futures.failed(
                     ErrorReason.COMMIT_TIMEOUT,
-                    "the cut took more than " + timeoutMs + " ms; look for slow brokers with `balsa cluster health`"));
+                    "the cut took more than " + timeoutMs + " ms; look for slow brokers with `balsa cluster health`");
         }
         AdvanceCutRequest.Builder request = request(step, remainingMs);
         for (PartitionAssignment one : partitions) {
@@ -271,8 +270,8 @@ final class BackupCut {
             Integer holderId = queueCaptures.get(groupId);
             if (holderId != null) {
                 if (holderId != brokerId) {
-                    return Futures.failed(Failure.of(
-                            ErrorReason.LEADERSHIP_LOST, "the leader of " + one.id() + " changed during the cut"));
+                    return Futures.failed(
+                            ErrorReason.LEADERSHIP_LOST, "the leader of " + one.id() + " changed during the cut");
                 }
                 request.addQueueGroupIds(groupId);
             }

@@ -157,8 +157,8 @@ public final class BackupParticipant implements AutoCloseable {
             AdvanceCutRequest request, Function<RaftGroupId, CompletableFuture<CutResult>> step) {
         // A replica that stops may never respond.
         CompletableFuture<CutResult> expired = thread.delay(request.getTimeoutMs())
-                .thenCompose(_ -> Futures.failed(Failure.of(
-                        ErrorReason.COMMIT_TIMEOUT, "it did not respond in time; see `balsa cluster health`")));
+                .thenCompose(_ -> Futures.failed(
+                        ErrorReason.COMMIT_TIMEOUT, "it did not respond in time; see `balsa cluster health`"));
         return thread.inBatches(
                         request.getGroupIdsList(),
                         MAX_CONCURRENT_READS,
@@ -185,12 +185,11 @@ public final class BackupParticipant implements AutoCloseable {
     }
 
     private static <T> CompletableFuture<T> noReplica() {
-        return Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker has no such replica"));
+        return Futures.failed(ErrorReason.NO_LEADER, "the broker has no such replica");
     }
 
     private static <T> CompletableFuture<T> lost() {
-        return Futures.failed(
-                Failure.of(ErrorReason.LEADERSHIP_LOST, "the broker has restarted, or its capture has expired"));
+        return Futures.failed(ErrorReason.LEADERSHIP_LOST, "the broker has restarted, or its capture has expired");
     }
 
     private static PartitionError error(Throwable thrown) {

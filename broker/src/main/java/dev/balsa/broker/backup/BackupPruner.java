@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -115,8 +114,7 @@ final class BackupPruner {
                     ? broker.submit(new ControllerCommand.ChangeBackups(
                                     image -> delete(plan, image).withScrub(check::addRepairs)))
                             .thenCompose(_ -> remove(plan))
-                    : Futures.failed(Failure.of(
-                            ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem()));
+                    : Futures.failed(ErrorReason.OBJECT_CORRUPT, lost.getFirst().getProblem());
         });
     }
 

@@ -6,7 +6,6 @@ import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -143,9 +142,9 @@ public final class BackupRequests implements BackupApi.Operations {
     @Override
     public CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick) {
         if (broker.objects().url().isEmpty()) {
-            return Futures.failed(Failure.of(
+            return Futures.failed(
                     ErrorReason.OBJECT_STORE_NOT_CONFIGURED,
-                    "the cluster has no object store; set object.store.url on every node"));
+                    "the cluster has no object store; set object.store.url on every node");
         }
         var response = ScrubStoreResponse.newBuilder();
         return change(

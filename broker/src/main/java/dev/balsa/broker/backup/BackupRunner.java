@@ -2,7 +2,6 @@ package dev.balsa.broker.backup;
 
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MetadataExport;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -172,8 +171,8 @@ final class BackupRunner implements JobRunner {
                 uploaded = null;
                 captures.clear();
                 sharesObjects &= ObjectKeys.SegmentKey.parse(finding.getKey()).isPresent();
-                throw Failure.of(ErrorReason.OBJECT_CORRUPT, finding.getProblem() + "; see `balsa cluster health`")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.OBJECT_CORRUPT, finding.getProblem() + "; see `balsa cluster health`");
             }
         }
         return lost;

@@ -215,11 +215,9 @@ final class CutUpload {
             if (pending.isEmpty()) {
                 cut.discard(brokerId);
             } else if (broker.millisSince(progressedNanos) > RunningJob.MAX_STALL.toMillis()) {
-                throw Failure.of(
-                                ErrorReason.OBJECT_STORE_UNAVAILABLE,
-                                error.map(Failure::message)
-                                        .orElse("broker " + brokerId + " uploads nothing; see its log"))
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.OBJECT_STORE_UNAVAILABLE,
+                        error.map(Failure::message).orElse("broker " + brokerId + " uploads nothing; see its log"));
             } else {
                 broker.thread().schedule(this::poll, error.isEmpty() ? 0 : TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
             }

@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -77,8 +76,8 @@ final class ObjectSweep {
             ListingPages pages, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
         return call(pages::next).thenCompose(page -> {
             if (pages.doubt().isPresent()) {
-                return Futures.failed(Failure.of(
-                        ErrorReason.OBJECT_STORE_NOT_CONFIGURED, pages.doubt().get()));
+                return Futures.failed(
+                        ErrorReason.OBJECT_STORE_NOT_CONFIGURED, pages.doubt().get());
             }
             page.stream().map(ObjectStore.Listed::key).filter(isCandidate).forEach(batch::add);
             if (!pages.hasNext()) {

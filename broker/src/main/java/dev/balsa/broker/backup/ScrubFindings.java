@@ -1,5 +1,6 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.proto.internal.v1.ObjectCorruption;
@@ -120,7 +121,6 @@ record ScrubFindings(BackupState state) {
     }
 
     private static String abbreviate(List<String> names) {
-        return String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES)))
-                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+        return Problem.abbreviate(names, MAX_NAMES);
     }
 }

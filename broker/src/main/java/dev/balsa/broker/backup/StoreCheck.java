@@ -119,10 +119,6 @@ final class StoreCheck implements StoreWalk.Visitor {
                         .setRepairedAtMs(broker.clusterClock().now().estimateMs());
     }
 
-    boolean hasRepaired() {
-        return repaired > 0;
-    }
-
     @Override
     public boolean wants(long sequence, String partition) {
         return partition.isEmpty() || scope.partitions.test(partition);

@@ -63,8 +63,7 @@ record StoreOwnership(BackupDependencies broker) {
     CompletableFuture<MetadataImage> requireMayDelete() {
         return check(/* overrules= */ false)
                 .thenCompose(checked -> checked.image().isStoreFrozen()
-                        ? Futures.failed(
-                                Failure.of(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE))
+                        ? Futures.failed(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE)
                         : isInGracePeriod(checked.image())
                                 ? Futures.failed(
                                         Failures.noLeader(

@@ -12,7 +12,6 @@ import dev.balsa.broker.controller.ControllerCommand.RaiseFeatureLevel;
 import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BackupState;
@@ -182,13 +181,13 @@ final class CommandEvaluator {
 
     private CommandDecision register(MetadataImage image, BrokerRegistration requested) throws FailureException {
         if (image.fenced().contains(requested.replicaId())) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_CONFIG,
                     "`balsa cluster recover` declared this data directory of broker " + requested.id()
                             + " lost; move it aside and start the broker with an empty one");
         }
         if (image.membership().decommissioned().contains(requested.replicaId())) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_CONFIG,
                     "broker " + requested.id()
                             + " was decommissioned; to add it again, start it with an empty data directory");
@@ -205,12 +204,12 @@ final class CommandEvaluator {
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
             // A rejected broker eventually exits, which the assumption of a new controller must not cause.
             if (live.isInGracePeriod()) {
-                throw failure(
+                throw new FailureException(
                         ErrorReason.NO_LEADER,
                         "the new controller does not know yet whether broker " + requested.id()
                                 + " still runs with its previous data directory; retry");
             }
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_CONFIG,
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
@@ -224,7 +223,7 @@ final class CommandEvaluator {
         TopicName.checkForUsers(requested.name());
 
         if (image.topic(requested.name()) != null) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.TOPIC_EXISTS,
                     "topic " + requested.name() + " exists already; choose another name or delete it first");
         }
@@ -239,7 +238,7 @@ final class CommandEvaluator {
             partitions = assignments.size();
             factor = assignments.getFirst().size();
         } else {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REQUEST,
                     "a replica assignment implies the number of partitions and the replication factor; omit both");
         }
@@ -285,7 +284,7 @@ final class CommandEvaluator {
         TopicImage topic = requireUserTopic(image, requested.name());
         int present = topic.partitions().size();
         if (requested.partitions() <= present) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_PARTITIONS,
                     "topic " + topic.name() + " has " + present + " partitions and cannot have "
                             + requested.partitions() + ": the count can only increase; specify a larger total");
@@ -307,7 +306,8 @@ final class CommandEvaluator {
 
     private CommandDecision allocateProducerIds(MetadataImage image, int brokerId) throws FailureException {
         if (image.broker(brokerId) == null) {
-            throw failure(ErrorReason.UNKNOWN_BROKER, "broker " + brokerId + " has not registered yet; retry shortly");
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_BROKER, "broker " + brokerId + " has not registered yet; retry shortly");
         }
         long first = image.nextProducerId();
         int count = settings.producerIdBlock();
@@ -326,7 +326,8 @@ final class CommandEvaluator {
         TopicName.check(name);
         TopicImage topic = image.topic(name);
         if (topic == null) {
-            throw failure(ErrorReason.UNKNOWN_TOPIC, "there is no topic " + name + "; see `balsa topic list`");
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_TOPIC, "there is no topic " + name + "; see `balsa topic list`");
         }
         return topic;
     }
@@ -334,7 +335,7 @@ final class CommandEvaluator {
     static void checkPartitionCount(ControllerSettings settings, MetadataImage image, int total, int added)
             throws FailureException {
         if (total < 1 || total > settings.maxPartitionsPerTopic()) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_PARTITIONS,
                     "a topic must have 1 to " + settings.maxPartitionsPerTopic() + " partitions"
                             + (total > 0 ? ", not " + total : ""));
@@ -360,7 +361,7 @@ final class CommandEvaluator {
 
     static void checkReplicationFactor(int requested) throws FailureException {
         if (requested < 1 || requested > ControllerSettings.MAX_REPLICATION_FACTOR) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REPLICATION_FACTOR,
                     "the replication factor must be 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR
                             + (requested >= 0 ? ", not " + requested : ""));
@@ -416,9 +417,5 @@ final class CommandEvaluator {
             throw new IllegalStateException("topic " + name + " is missing after its creation");
         }
         return topic;
-    }
-
-    private static FailureException failure(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
     }
 }

@@ -3,7 +3,6 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.config.DeclaredOption.Trait;
 import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.ConfigScope;
@@ -222,10 +221,9 @@ final class ConfigControl {
             }
         } else if (!scope.equals(ConfigScope.CLUSTER)
                 && image.brokers().keySet().stream().map(ConfigScope::broker).noneMatch(scope::equals)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "there is no broker " + TopicName.quoted(scope.name()) + "; see `balsa cluster status`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "there is no broker " + TopicName.quoted(scope.name()) + "; see `balsa cluster status`");
         }
     }
 
@@ -244,6 +242,6 @@ final class ConfigControl {
     }
 
     static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_CONFIG, message).toException();
+        return new FailureException(ErrorReason.INVALID_CONFIG, message);
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
@@ -59,6 +58,6 @@ final class FeatureControl {
     }
 
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_CONFIG, message).toException();
+        return new FailureException(ErrorReason.INVALID_CONFIG, message);
     }
 }

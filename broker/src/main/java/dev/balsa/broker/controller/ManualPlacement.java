@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -68,6 +67,6 @@ final class ManualPlacement {
     }
 
     static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REPLICA_ASSIGNMENT, message).toException();
+        return new FailureException(ErrorReason.INVALID_REPLICA_ASSIGNMENT, message);
     }
 }

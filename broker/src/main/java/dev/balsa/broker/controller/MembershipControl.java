@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
@@ -143,7 +142,7 @@ final class MembershipControl {
         }
         requireBroker(id);
         if (controllers.contains(id)) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REQUEST,
                     "broker " + id + " is a controller; first run `balsa controller remove " + id
                             + "`, after adding another one with `balsa controller add`");
@@ -183,18 +182,18 @@ final class MembershipControl {
         }
         requireBroker(id);
         if (goals.isDecommissioning(id)) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REQUEST,
                     "broker " + id + " is being decommissioned; choose another, or run `balsa broker undrain " + id
                             + "`");
         }
         if (controllers.size() >= MAX_CONTROLLERS) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REQUEST,
                     "a cluster has at most " + MAX_CONTROLLERS + " controllers; remove one first");
         }
         if (!survey.alive().contains(id)) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.QUORUM_AT_RISK,
                     "broker " + id + " is down and would weaken the quorum of " + MetadataGroup.TOPIC
                             + "-0; start it first");
@@ -214,7 +213,7 @@ final class MembershipControl {
         List<Integer> usable = remaining.stream().filter(inSync::contains).toList();
         // Removing a dead voter never weakens the quorum, even if further ones are dead.
         if (usable.isEmpty() || (survey.alive().contains(id) && usable.size() <= remaining.size() / 2)) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.QUORUM_AT_RISK,
                     "removing controller " + id + " would cost the quorum of " + MetadataGroup.TOPIC
                             + "-0: of the remaining controllers " + remaining + ", those in sync are " + usable
@@ -228,7 +227,7 @@ final class MembershipControl {
                 .filter(id -> !survey.alive().contains(id))
                 .toList();
         if (!down.isEmpty() && !goals.rebalancing()) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.TOO_FEW_BROKERS,
                     "brokers " + down + " are down; start or decommission them before a rebalance");
         }
@@ -245,7 +244,7 @@ final class MembershipControl {
         if (factor > running
                 && topic.partitions().stream()
                         .anyMatch(partition -> partition.brokers().size() < factor)) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.TOO_FEW_BROKERS,
                     "replication factor " + factor + " needs as many running brokers, but there are " + running
                             + "; start more brokers or use a lower replication factor");
@@ -296,7 +295,7 @@ final class MembershipControl {
             throws FailureException {
         long bytesPerSecond = throttle.orElse(changed.throttleBytesPerSecond());
         if (bytesPerSecond != 0 && bytesPerSecond < MIN_THROTTLE) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.INVALID_REQUEST,
                     "the throttle is " + bytesPerSecond + " bytes per second; use at least " + MIN_THROTTLE
                             + ", or 0 for no limit");
@@ -314,7 +313,7 @@ final class MembershipControl {
 
     private void requireBroker(int id) throws FailureException {
         if (image.broker(id) == null) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.UNKNOWN_BROKER,
                     "there is no broker " + id + "; the brokers are "
                             + image.brokers().keySet());
@@ -344,13 +343,9 @@ final class MembershipControl {
             names.add(partition.topic() + "-" + partition.partition());
         }
         int others = partitions.size() - names.size();
-        throw failure(
+        throw new FailureException(
                 reason,
                 problem + " " + String.join(", ", names) + (others > 0 ? " and " + others + " more" : "") + "; "
                         + remedy);
-    }
-
-    private static FailureException failure(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
     }
 }

@@ -50,12 +50,11 @@ record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) 
                 .toList();
         int majority = replicationFactor / 2 + 1;
         if (shortfall > 0 || live.size() < majority) {
-            throw Failure.of(
-                            ErrorReason.TOO_FEW_BROKERS,
-                            "replication factor " + replicationFactor + " needs as many brokers, " + majority
-                                    + " of them alive, but " + live.size() + " of " + registered.size()
-                                    + " are alive; start more brokers or use a lower replication factor")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.TOO_FEW_BROKERS,
+                    "replication factor " + replicationFactor + " needs as many brokers, " + majority
+                            + " of them alive, but " + live.size() + " of " + registered.size()
+                            + " are alive; start more brokers or use a lower replication factor");
         }
         return new PlacementCandidates(
                 live,

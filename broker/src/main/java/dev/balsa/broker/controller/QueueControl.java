@@ -43,8 +43,8 @@ final class QueueControl {
         }
         TopicImage topic = image.topic(request.topicId());
         if (topic == null) {
-            throw Failure.of(ErrorReason.UNKNOWN_TOPIC, "the queue's topic has been deleted; see `balsa topic list`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_TOPIC, "the queue's topic has been deleted; see `balsa topic list`");
         }
         TopicName.checkForUsers(topic.name());
         Failure restoring = image.backups().restoreInProgress(topic.name());

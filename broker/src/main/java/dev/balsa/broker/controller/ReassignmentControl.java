@@ -3,7 +3,6 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.controller.ControllerCommand.Resizing;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -36,7 +35,7 @@ final class ReassignmentControl {
         checkBrokers(image, partition, request.brokers(), request.allowsDownBrokers());
         if (request.brokers().size() != partition.brokers().size()) {
             if (request.resizing() == ControllerCommand.Resizing.FORBIDDEN) {
-                throw failure(
+                throw new FailureException(
                         ErrorReason.INVALID_REPLICATION_FACTOR,
                         "the partition has " + partition.brokers().size()
                                 + " replicas; list as many, or allow a change of the replication factor");
@@ -53,7 +52,7 @@ final class ReassignmentControl {
         TopicImage topic = CommandEvaluator.requireTopic(image, request.topic());
         PartitionImage partition = requirePartition(topic, request.partition());
         if (!partition.changesBrokers()) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.NO_REASSIGNMENT_IN_PROGRESS,
                     "the partition is on brokers " + partition.brokers() + " and is not moving; reassign it instead");
         }
@@ -97,7 +96,7 @@ final class ReassignmentControl {
 
     private static PartitionImage requirePartition(TopicImage topic, int partition) throws FailureException {
         if (partition < 0 || partition >= topic.partitions().size()) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.UNKNOWN_PARTITION,
                     "topic " + topic.name() + " has partitions 0 to "
                             + (topic.partitions().size() - 1) + ", not " + partition);
@@ -131,19 +130,19 @@ final class ReassignmentControl {
         for (int id : brokers) {
             BrokerRegistration broker = image.broker(id);
             if (broker == null || broker.controllerOnly()) {
-                throw failure(
+                throw new FailureException(
                         ErrorReason.UNKNOWN_BROKER,
                         broker == null
                                 ? "there is no broker " + id
                                 : "broker " + id + " is a controller only and holds no partitions");
             }
             if (!partition.brokers().contains(id) && image.membership().isDecommissioning(id)) {
-                throw failure(
+                throw new FailureException(
                         ErrorReason.INVALID_REQUEST,
                         "broker " + id + " is being decommissioned and takes no replicas; choose another");
             }
             if (!partition.brokers().contains(id) && !live.isAlive(id) && !allowsDown) {
-                throw failure(
+                throw new FailureException(
                         ErrorReason.TOO_FEW_BROKERS,
                         "broker " + id + " is not alive and cannot take a replica; start it first");
             }
@@ -170,9 +169,5 @@ final class ReassignmentControl {
         return partition.target().isEmpty()
                 && partition.leaving().isEmpty()
                 && partition.replicas().equals(report.replicas());
-    }
-
-    private static FailureException failure(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
     }
 }

@@ -49,11 +49,10 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             default -> null;
         };
         if (topic != null && isRestored(image, topic)) {
-            throw Failure.of(
-                            ErrorReason.BACKUP_IN_PROGRESS,
-                            "topic " + TopicName.quoted(topic)
-                                    + " is being restored; wait for that, or run `balsa backup cancel-restore`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.BACKUP_IN_PROGRESS,
+                    "topic " + TopicName.quoted(topic)
+                            + " is being restored; wait for that, or run `balsa backup cancel-restore`");
         }
     }
 
@@ -187,10 +186,9 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             TieringOptions.check(image, original, checked, settings.hasObjectStore());
             ConfigControl.checkLengths(checked, topic.sources().size());
         } catch (FailureException e) {
-            throw Failure.of(
-                            e.failure().reason(),
-                            "topic " + topic.name() + ": " + e.failure().message())
-                    .toException();
+            throw new FailureException(
+                    e.failure().reason(),
+                    "topic " + topic.name() + ": " + e.failure().message());
         }
         int majority = factor / 2 + 1;
         checked.computeIfPresent(

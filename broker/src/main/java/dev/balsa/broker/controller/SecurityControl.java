@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -123,10 +122,9 @@ final class SecurityControl {
         Names.checkUser(request.name());
         ScramUser before = security.user(request.name());
         if (before == null && request.set().isEmpty()) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_USER,
-                            "there is no user " + TopicName.quoted(request.name()) + "; see `balsa user list`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_USER,
+                    "there is no user " + TopicName.quoted(request.name()) + "; see `balsa user list`");
         }
         Map<ScramMechanism, ScramCredential> credentials = new EnumMap<>(ScramMechanism.class);
         if (before == null) {
@@ -135,11 +133,10 @@ final class SecurityControl {
             before.credentials().forEach(credential -> credentials.put(credential.mechanism(), credential));
         }
         if (!credentials.keySet().removeAll(request.remove()) && request.set().isEmpty()) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_USER,
-                            "user " + TopicName.quoted(request.name())
-                                    + " has no credential of this mechanism; see `balsa user list`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_USER,
+                    "user " + TopicName.quoted(request.name())
+                            + " has no credential of this mechanism; see `balsa user list`");
         }
         request.set().forEach(credential -> credentials.put(credential.mechanism(), credential));
         return List.of(MetadataRecords.securityChanged(
@@ -187,6 +184,6 @@ final class SecurityControl {
     }
 
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

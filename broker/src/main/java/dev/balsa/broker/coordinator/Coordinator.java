@@ -1,6 +1,6 @@
 package dev.balsa.broker.coordinator;
 
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.replication.statemachine.CachedState;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
@@ -105,10 +105,8 @@ public abstract class Coordinator {
                     .findFirst()
                     .orElse(null);
             if (target == null) {
-                term.completeExceptionally(Failure.of(
-                                ErrorReason.UNKNOWN_BROKER,
-                                "broker " + toBroker + " has no replica of this coordinator")
-                        .toException());
+                term.completeExceptionally(new FailureException(
+                        ErrorReason.UNKNOWN_BROKER, "broker " + toBroker + " has no replica of this coordinator"));
                 return;
             }
             group.transfer(target, CampaignReason.OPERATOR, new TransferCallback() {
@@ -119,9 +117,8 @@ public abstract class Coordinator {
 
                 @Override
                 public void onFailed(TransferFailure reason) {
-                    term.completeExceptionally(
-                            Failure.of(ErrorReason.NO_LEADER, "the transfer failed with " + reason + "; try again")
-                                    .toException());
+                    term.completeExceptionally(new FailureException(
+                            ErrorReason.NO_LEADER, "the transfer failed with " + reason + "; try again"));
                 }
             });
         });

@@ -1,5 +1,7 @@
 package dev.balsa.broker.error;
 
+import dev.balsa.common.error.ErrorReason;
+
 /** Wraps a {@link Failure}. Has no stack trace, because it signals an expected error. */
 public class FailureException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -10,6 +12,10 @@ public class FailureException extends Exception {
     public FailureException(Failure failure) {
         super(failure.reason() + ": " + failure.message(), null, false, false);
         this.failure = failure;
+    }
+
+    public FailureException(ErrorReason reason, String message) {
+        this(Failure.of(reason, message));
     }
 
     public Failure failure() {

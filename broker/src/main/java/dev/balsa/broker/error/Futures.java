@@ -19,6 +19,10 @@ public final class Futures {
         return CompletableFuture.failedFuture(failure.toException());
     }
 
+    public static <T> CompletableFuture<T> failed(ErrorReason reason, String message) {
+        return failed(Failure.of(reason, message));
+    }
+
     /** Starts an operation that may reject its request before it returns a future. */
     public interface Start<T> {
         CompletableFuture<T> start() throws FailureException;
@@ -45,8 +49,13 @@ public final class Futures {
 
     /** Completes with all values in order, or fails if any future fails. */
     public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
-        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+        return allDone(futures)
                 .thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Completes once all futures are done, and fails if any of them has failed. */
+    public static CompletableFuture<Void> allDone(List<? extends CompletableFuture<?>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Unwraps the {@link CompletionException}s that dependent stages add. */

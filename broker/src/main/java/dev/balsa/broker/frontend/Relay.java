@@ -5,7 +5,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.peer.PeerCalls;
@@ -98,11 +97,10 @@ public final class Relay {
             }
         }
 
-        throw Failure.of(
-                        ErrorReason.UNSUPPORTED_VERSION,
-                        "the " + protocol + " module is not installed; add the balsa-" + protocol
-                                + " jar to this broker's lib directory")
-                .toException();
+        throw new FailureException(
+                ErrorReason.UNSUPPORTED_VERSION,
+                "the " + protocol + " module is not installed; add the balsa-" + protocol
+                        + " jar to this broker's lib directory");
     }
 
     private record RelayedCall(Principal principal, String clientHost, PeerHandlers.Call call, MemoryAccount memory)

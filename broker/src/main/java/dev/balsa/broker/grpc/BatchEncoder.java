@@ -2,7 +2,6 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.produce.SplitWrite;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.common.error.ErrorReason;
@@ -112,6 +111,6 @@ final class BatchEncoder {
     }
 
     private static FailureException invalid(ErrorReason reason, String message) {
-        return Failure.of(reason, message + "; correct the producer").toException();
+        return new FailureException(reason, message + "; correct the producer");
     }
 }

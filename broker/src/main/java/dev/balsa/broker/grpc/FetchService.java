@@ -7,7 +7,6 @@ import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.api.fetch.ReplicaSelector;
 import dev.balsa.broker.api.memory.FairExecutor;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -198,10 +197,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER, FETCH_CONSISTENCY_FOLLOWER -> false;
             case FETCH_CONSISTENCY_LINEARIZABLE -> true;
             case UNRECOGNIZED ->
-                throw Failure.of(
-                                ErrorReason.INVALID_REQUEST,
-                                "unknown consistency level; use LEADER, LINEARIZABLE or FOLLOWER")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "unknown consistency level; use LEADER, LINEARIZABLE or FOLLOWER");
         };
         List<FetchApi.Partition> partitions = new ArrayList<>(request.getPartitionsCount());
         for (FetchPartition partition : request.getPartitionsList()) {
@@ -243,10 +240,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case ISOLATION_LEVEL_UNSPECIFIED, ISOLATION_LEVEL_READ_UNCOMMITTED -> Isolation.READ_UNCOMMITTED;
             case ISOLATION_LEVEL_READ_COMMITTED -> Isolation.READ_COMMITTED;
             case UNRECOGNIZED ->
-                throw Failure.of(
-                                ErrorReason.INVALID_REQUEST,
-                                "unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED");
         };
     }
 
@@ -255,8 +250,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case RECORD_FORMAT_UNSPECIFIED, RECORD_FORMAT_RECORDS -> false;
             case RECORD_FORMAT_ENCODED -> true;
             case UNRECOGNIZED ->
-                throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown record format; use RECORDS or ENCODED")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "unknown record format; use RECORDS or ENCODED");
         };
     }
 

@@ -11,7 +11,6 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -116,10 +115,9 @@ final class GroupMessages {
         }
         // UUID.fromString also accepts short groups and signs.
         if (!UUID_TEXT.matcher(text).matches()) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            TopicName.quoted(text) + " is not a topic id; use the id from the metadata, or omit it")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    TopicName.quoted(text) + " is not a topic id; use the id from the metadata, or omit it");
         }
         return UUID.fromString(text);
     }

@@ -13,7 +13,6 @@ import dev.balsa.broker.api.produce.ProduceSession;
 import dev.balsa.broker.api.produce.SplitWrite;
 import dev.balsa.broker.api.produce.WriteCondition;
 import dev.balsa.broker.api.routing.Forwarding;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TimestampType;
@@ -226,8 +225,8 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
             boolean mayResume)
             throws FailureException {
         if (level == AckLevel.UNRECOGNIZED) {
-            throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM");
         }
         boolean isTransactional = !transactionalId.isEmpty();
         List<ProduceApi.Write> writes = new ArrayList<>(messages.size());

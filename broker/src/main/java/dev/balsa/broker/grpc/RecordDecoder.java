@@ -3,7 +3,6 @@ package dev.balsa.broker.grpc;
 import com.google.protobuf.CodedOutputStream;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.error.ErrorReason;
@@ -127,10 +126,9 @@ final class RecordDecoder {
     }
 
     private static FailureException unreadable(long offset, InvalidBatchException e) {
-        return Failure.of(
-                        ErrorReason.INVALID_RECORD,
-                        "the batch at offset " + offset + " cannot be decoded: " + e.getMessage()
-                                + "; fetch from a later offset")
-                .toException();
+        return new FailureException(
+                ErrorReason.INVALID_RECORD,
+                "the batch at offset " + offset + " cannot be decoded: " + e.getMessage()
+                        + "; fetch from a later offset");
     }
 }

@@ -7,7 +7,6 @@ import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionMessages;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AbortTransactionRequest;
@@ -108,8 +107,8 @@ final class TransactionService implements BindableService {
             case TRANSACTION_OUTCOME_COMMIT -> true;
             case TRANSACTION_OUTCOME_ABORT -> false;
             case TRANSACTION_OUTCOME_UNSPECIFIED, UNRECOGNIZED ->
-                throw Failure.of(ErrorReason.INVALID_REQUEST, "the request has no outcome; set it to COMMIT or ABORT")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "the request has no outcome; set it to COMMIT or ABORT");
         };
     }
 

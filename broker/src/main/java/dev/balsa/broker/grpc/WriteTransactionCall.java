@@ -203,6 +203,6 @@ final class WriteTransactionCall implements TransactionWrite.Content {
     }
 
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

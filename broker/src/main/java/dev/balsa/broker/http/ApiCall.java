@@ -122,10 +122,9 @@ final class ApiCall {
             abort(new IOException("the client has stalled"));
         } else if (broker.services().isShutDown()) {
             submit(() -> {
-                throw Failure.of(
-                                ErrorReason.LEADERSHIP_LOST,
-                                "this broker is stopping, and the outcome is unknown; use another one")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.LEADERSHIP_LOST,
+                        "this broker is stopping, and the outcome is unknown; use another one");
             });
         } else if (!isWaiting && nowNanos - startNanos > SLOW.toNanos()) {
             submit(this::countAsWaiting);
@@ -208,10 +207,8 @@ final class ApiCall {
     }
 
     private static void exceedDeadline() throws FailureException {
-        throw Failure.of(
-                        ErrorReason.COMMIT_TIMEOUT,
-                        "the call has exceeded its Connect-Timeout-Ms; the outcome is unknown")
-                .toException();
+        throw new FailureException(
+                ErrorReason.COMMIT_TIMEOUT, "the call has exceeded its Connect-Timeout-Ms; the outcome is unknown");
     }
 
     private void read(Context caller) throws ApiError, FailureException, IOException {
@@ -295,10 +292,8 @@ final class ApiCall {
                 && principal != null
                 && principal.expiresAtMs() != Principal.NEVER
                 && broker.authenticator().remainingMs(principal) <= 0) {
-            throw Failure.of(
-                            ErrorReason.CREDENTIALS_EXPIRED,
-                            "the token of this stream has expired; reopen it with a new one")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.CREDENTIALS_EXPIRED, "the token of this stream has expired; reopen it with a new one");
         }
     }
 

@@ -58,8 +58,7 @@ final class HttpLogins {
             throw Futures.failure(e.getCause()).toException();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw Failure.of(ErrorReason.SHUTTING_DOWN, "this broker is stopping; use another one")
-                    .toException();
+            throw new FailureException(ErrorReason.SHUTTING_DOWN, "this broker is stopping; use another one");
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.metric.Samples;
 import org.jspecify.annotations.Nullable;
 
 /** Gives HTTP handlers access to the node. Thread-safe; no method waits for an event loop or a disk. */
@@ -15,7 +14,4 @@ public interface NodeAccess {
      */
     @Nullable
     BrokerAccess broker();
-
-    /** The current values of this node's metrics. Takes time linear in the number of partitions. */
-    Samples metrics();
 }

@@ -167,10 +167,9 @@ public record BackupState(
         if (running().isPresent() || rollingBack().isPresent()) {
             BackupJob job = jobs.getFirst().getJob();
             String verb = job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP ? "taken" : "restored";
-            throw Failure.of(
-                            ErrorReason.BACKUP_IN_PROGRESS,
-                            "backup " + job.getBackupId() + " is being " + verb + "; retry when that has ended")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.BACKUP_IN_PROGRESS,
+                    "backup " + job.getBackupId() + " is being " + verb + "; retry when that has ended");
         }
     }
 
@@ -186,10 +185,9 @@ public record BackupState(
         requireIdle();
         if (deleted.contains(job.getJob().getBackupId())
                 && job.getRestore().getSourceUrl().isEmpty()) {
-            throw Failure.of(
-                            ErrorReason.BACKUP_NOT_FOUND,
-                            "backup " + job.getJob().getBackupId() + " has been deleted; see `balsa backup list`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.BACKUP_NOT_FOUND,
+                    "backup " + job.getJob().getBackupId() + " has been deleted; see `balsa backup list`");
         }
         List<StoredBackupJob> older = jobs.stream().map(BackupState::abbreviate).toList();
         return with(next -> next.clearJobs().addAllJobs(prepend(job, older, MAX_JOBS)));

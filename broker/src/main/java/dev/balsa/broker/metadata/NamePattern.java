@@ -3,7 +3,6 @@ package dev.balsa.broker.metadata;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.function.Predicate;
@@ -35,11 +34,10 @@ public final class NamePattern {
             }
             return compiled::matches;
         } catch (PatternSyntaxException e) {
-            throw Failure.of(
-                            ErrorReason.INVALID_PATTERN,
-                            "invalid " + subject + " pattern: " + e.getMessage() + "; use RE2 syntax, at most "
-                                    + MAX_CHARS + " characters")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_PATTERN,
+                    "invalid " + subject + " pattern: " + e.getMessage() + "; use RE2 syntax, at most " + MAX_CHARS
+                            + " characters");
         }
     }
 

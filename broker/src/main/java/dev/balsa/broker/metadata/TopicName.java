@@ -1,6 +1,5 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.Set;
@@ -49,10 +48,9 @@ public final class TopicName {
     public static void checkForUsers(String name) throws FailureException {
         check(name);
         if (isInternal(name)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_NAME,
-                            "topic name " + quoted(name) + " is reserved for an internal topic; use another name")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_NAME,
+                    "topic name " + quoted(name) + " is reserved for an internal topic; use another name");
         }
     }
 
@@ -92,10 +90,8 @@ public final class TopicName {
     }
 
     private static FailureException invalid(String problem) {
-        return Failure.of(
-                        ErrorReason.INVALID_NAME,
-                        problem + "; use 1 to " + MAX_LENGTH
-                                + " of a-z, A-Z, 0-9, '.', '_' and '-', but not \".\" or \"..\"")
-                .toException();
+        return new FailureException(
+                ErrorReason.INVALID_NAME,
+                problem + "; use 1 to " + MAX_LENGTH + " of a-z, A-Z, 0-9, '.', '_' and '-', but not \".\" or \"..\"");
     }
 }

@@ -2,7 +2,7 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import java.util.concurrent.CompletionException;
+import dev.balsa.broker.error.Futures;
 
 /**
  * The failure of a call to another broker. {@link #failure()} promises that the call had no effect only if it was never
@@ -30,7 +30,6 @@ public final class PeerCallException extends FailureException {
 
     /** Returns the kind of the exception that a call's future or a dependent stage has failed with. */
     public static Kind kindOf(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-        return cause instanceof PeerCallException failed ? failed.kind : Kind.OTHER;
+        return Futures.cause(thrown) instanceof PeerCallException failed ? failed.kind : Kind.OTHER;
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.queue;
 
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -30,7 +31,7 @@ public record QueueSampler(MetadataSource metadata, Replicas replicas) {
                 .map(replica ->
                         PartitionQueues.of(replica).stats().thenApply(all -> samples(image, replica.partition(), all)))
                 .toList();
-        return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+        return Futures.allDone(parts)
                 .thenApply(_ -> parts.stream()
                         .flatMap(part -> part.resultNow().stream())
                         .toList());

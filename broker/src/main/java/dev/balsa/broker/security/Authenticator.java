@@ -3,6 +3,7 @@ package dev.balsa.broker.security;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.tls.HandshakeErrors;
@@ -130,9 +131,7 @@ public final class Authenticator {
         }
         return accepts(AuthenticationMethod.ANONYMOUS)
                 ? CompletableFuture.completedFuture(Principal.ANONYMOUS)
-                : CompletableFuture.failedFuture(
-                        Failure.of(ErrorReason.CREDENTIALS_MISSING, "no credentials were sent; " + accepted())
-                                .toException());
+                : Futures.failed(ErrorReason.CREDENTIALS_MISSING, "no credentials were sent; " + accepted());
     }
 
     private CompletableFuture<Principal> attempt(Client client, String user, Executor worker, Check check) {
@@ -200,12 +199,9 @@ public final class Authenticator {
         try {
             tls.validateClient(client.chain());
         } catch (CertificateException e) {
-            throw Failure.of(
-                            HandshakeErrors.isExpired(e)
-                                    ? ErrorReason.CREDENTIALS_EXPIRED
-                                    : ErrorReason.CREDENTIALS_INVALID,
-                            "the client certificate " + Printable.of(HandshakeErrors.describeCertificate(e)))
-                    .toException();
+            throw new FailureException(
+                    HandshakeErrors.isExpired(e) ? ErrorReason.CREDENTIALS_EXPIRED : ErrorReason.CREDENTIALS_INVALID,
+                    "the client certificate " + Printable.of(HandshakeErrors.describeCertificate(e)));
         }
         return principal(CommonName.of(client.chain().getFirst()));
     }
@@ -230,6 +226,6 @@ public final class Authenticator {
     }
 
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.CREDENTIALS_INVALID, message).toException();
+        return new FailureException(ErrorReason.CREDENTIALS_INVALID, message);
     }
 }

@@ -87,8 +87,7 @@ final class TokenVerifier {
             }
             return new Token(user, expiry.toInstant().plus(CLOCK_SKEW).toEpochMilli());
         } catch (ExpiredJWTException e) {
-            throw Failure.of(ErrorReason.CREDENTIALS_EXPIRED, "the token has expired; obtain a new one")
-                    .toException();
+            throw new FailureException(ErrorReason.CREDENTIALS_EXPIRED, "the token has expired; obtain a new one");
         } catch (KeySourceException e) {
             if (!(e instanceof RateLimitReachedException)) {
                 LOG.warn("Failed to read the keys from jwt.jwks.url: {}", e.getMessage());
@@ -113,7 +112,6 @@ final class TokenVerifier {
     }
 
     private static FailureException invalid(String cause) {
-        return Failure.of(ErrorReason.CREDENTIALS_INVALID, "the token is not valid: " + cause)
-                .toException();
+        return new FailureException(ErrorReason.CREDENTIALS_INVALID, "the token is not valid: " + cause);
     }
 }

@@ -7,7 +7,6 @@ import dev.balsa.broker.http.HttpListener;
 import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -88,11 +87,6 @@ final class NodeMonitoring implements NodeAccess {
     public @Nullable BrokerAccess broker() {
         BrokerMonitoring monitoring = monitoring();
         return monitoring == null ? null : monitoring.access;
-    }
-
-    @Override
-    public Samples metrics() {
-        return metrics.collect();
     }
 
     private @Nullable BrokerMonitoring monitoring() {

@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.UserDirectory;
 import dev.balsa.broker.security.access.Principal;
@@ -17,8 +16,8 @@ record NodeUsers(Node node) implements UserDirectory {
     public @Nullable Principal verify(String user, String password) throws FailureException {
         Broker broker = node.broker();
         if (broker == null || !broker.access().isLoaded()) {
-            throw Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, "this broker has not loaded the current users yet")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.AUTHENTICATION_UNAVAILABLE, "this broker has not loaded the current users yet");
         }
         return broker.access().verifyPassword(user, password);
     }

@@ -3,7 +3,6 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.DeclaredOption;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.limit.Limit;
@@ -55,8 +54,7 @@ final class QueueAssembly {
     private final QueueMemory memory;
 
     /** Replicas start before the connections to other brokers exist. Until then the writes fail, and are retried. */
-    private volatile DeadLetterSink deadLetters =
-            _ -> Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting"));
+    private volatile DeadLetterSink deadLetters = _ -> Futures.failed(ErrorReason.NO_LEADER, "the broker is starting");
 
     QueueAssembly(BrokerContext context, MetadataPublisher metadata) {
         this.context = context;

@@ -25,7 +25,6 @@ import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.http.metrics.CleanerMetrics;
 import dev.balsa.broker.http.metrics.ExpiryMetrics;
@@ -91,8 +90,8 @@ final class StateMachines {
     private final HeapMeter meter;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
-    private volatile MarkerSender markers = deliveries -> Collections.nCopies(
-            deliveries.size(), Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting")));
+    private volatile MarkerSender markers = deliveries ->
+            Collections.nCopies(deliveries.size(), Futures.failed(ErrorReason.NO_LEADER, "the broker is starting"));
 
     private volatile boolean caughtUp;
     private volatile List<ReplicaId> controllerVoters = List.of();

@@ -2,6 +2,7 @@ package dev.balsa.broker.tiering;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.RemoteRecords.Read;
@@ -123,7 +124,7 @@ final class RemoteReader {
 
     /** Returns the error for a failed read, and remembers it for health. */
     Failure failure(RemoteSegment segment, long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
-        Throwable cause = thrown instanceof CompletionException ? Objects.requireNonNull(thrown.getCause()) : thrown;
+        Throwable cause = Futures.cause(thrown);
         String subject = "offset " + offset + " of " + partition + " cannot be read from the object store: ";
         if (cause instanceof ObjectStoreException fault
                 && (fault.kind() == ObjectStoreException.Kind.NOT_FOUND

@@ -1,6 +1,7 @@
 package dev.balsa.broker.tiering;
 
 import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.ReplicaContext;
 import dev.balsa.broker.replication.retention.EmptySegmentTime;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -280,17 +280,14 @@ final class TieringLeader {
     private CompletableFuture<Void> requireAgreement(RemoteSegment segment) {
         return uploads.objects()
                 .requireShared(logObject(segment))
-                .exceptionallyCompose(error -> cause(error) instanceof ObjectStoreException e && e.isMissingOrCorrupt()
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(error));
+                .exceptionallyCompose(
+                        error -> Futures.cause(error) instanceof ObjectStoreException e && e.isMissingOrCorrupt()
+                                ? CompletableFuture.completedFuture(null)
+                                : CompletableFuture.failedFuture(error));
     }
 
     private StoredObject logObject(RemoteSegment segment) {
         return SegmentUploader.logObject(uploads.objects().keys(), replica.log(), segment);
-    }
-
-    private static Throwable cause(Throwable error) {
-        return error instanceof CompletionException ? Objects.requireNonNullElse(error.getCause(), error) : error;
     }
 
     private void append(TieredPayload payload) {
@@ -329,7 +326,7 @@ final class TieringLeader {
                 }
             };
         } else {
-            Throwable cause = cause(error);
+            Throwable cause = Futures.cause(error);
             if (cause instanceof ObjectStoreException e && e.kind() == ObjectStoreException.Kind.CORRUPT) {
                 replica.broker().retention().branches().mark(RareBranch.UPLOAD_VERIFICATION_FAILED);
                 if (step instanceof Step.Release(RemoteSegment segment)) {

@@ -5,12 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.BatchProposal;
 import dev.balsa.broker.partition.produce.CheckedBatch;
@@ -166,15 +164,6 @@ class TransactionalRecordsTest {
         FetchedData encoded = data(fetch(forwarded, fetchFrom(0).setFormat(RecordFormat.RECORD_FORMAT_ENCODED)));
         assertEquals(2, encoded.getEncodedBatchesCount());
         assertEquals(5, encoded.getNextOffset());
-        assertEquals(
-                List.of(new FetchedRecords.Gap(1, 3), new FetchedRecords.Gap(4, 5)),
-                FetchedRecords.of(
-                                encoded.getEncodedBatchesList().stream()
-                                        .map(ByteString::asReadOnlyByteBuffer)
-                                        .toList(),
-                                encoded.getNextOffset(),
-                                new OffsetBounds(0, 7, 5, 1))
-                        .gaps(0));
     }
 
     @Test

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.testing.HangGuard;
 import dev.balsa.common.net.Endpoint;
@@ -163,10 +162,5 @@ class HttpListenerTest implements NodeAccess {
     @Override
     public @Nullable BrokerAccess broker() {
         return null;
-    }
-
-    @Override
-    public Samples metrics() {
-        return metrics.collect();
     }
 }

@@ -31,10 +31,6 @@ final class BufferPool {
         return new BufferPool(bufferBytes, maxSpare, ByteBuffer::allocate);
     }
 
-    int bufferBytes() {
-        return bufferBytes;
-    }
-
     /** Returns an empty buffer; pass it to {@link #release} when done. */
     ByteBuffer acquire() {
         synchronized (spare) {

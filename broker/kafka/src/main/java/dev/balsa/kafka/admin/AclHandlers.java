@@ -1,7 +1,6 @@
 package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.admin.SecurityApi;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
@@ -168,8 +167,8 @@ public final class AclHandlers {
     private static Acl acl(AclCreation creation) throws FailureException {
         if (creation.resourceType() == org.apache.kafka.common.resource.ResourceType.CLUSTER.code()
                 && !creation.resourceName().equals(Resource.CLUSTER_NAME)) {
-            throw Failure.of(ErrorReason.INVALID_REQUEST, "the cluster has one name; use " + Resource.CLUSTER_NAME)
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST, "the cluster has one name; use " + Resource.CLUSTER_NAME);
         }
         return new Acl(
                 creation.principal(),
@@ -189,10 +188,9 @@ public final class AclHandlers {
         try {
             return Enum.valueOf(type, kafka.name());
         } catch (IllegalArgumentException e) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            kafka + " is not supported in an ACL; use one of " + EnumSet.allOf(type))
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    kafka + " is not supported in an ACL; use one of " + EnumSet.allOf(type));
         }
     }
 }

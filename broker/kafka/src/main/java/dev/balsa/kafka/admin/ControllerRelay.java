@@ -2,7 +2,6 @@ package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.frontend.BrokerApi;
@@ -96,9 +95,9 @@ public final class ControllerRelay {
         ApiHandler<?> handler = apis.find(reader.readShort());
         short version = reader.readShort();
         if (handler == null || !handler.supports(version)) {
-            return Futures.failed(Failure.of(
+            return Futures.failed(
                     ErrorReason.UNSUPPORTED_VERSION,
-                    "the active controller does not support this request; upgrade all brokers"));
+                    "the active controller does not support this request; upgrade all brokers");
         }
         AbstractRequest request = AbstractRequest.parseRequest(handler.key(), version, reader).request;
         return handler.start(new Relayed(api, context, version), request.data())

@@ -110,8 +110,8 @@ final class ShareOffsetChanges {
                                 body.topics(),
                                 topic -> delete(request, body.groupId(), topic.topicName()),
                                 (topic, failure) -> notDeleted(topic.topicName(), failure))
-                        : Futures.failed(Failure.of(
-                                ErrorReason.UNKNOWN_GROUP, "there is no such share group; list the existing groups")))
+                        : Futures.failed(
+                                ErrorReason.UNKNOWN_GROUP, "there is no such share group; list the existing groups"))
                 .thenApply(new DeleteShareGroupOffsetsResponseData()::setResponses);
     }
 
@@ -119,7 +119,7 @@ final class ShareOffsetChanges {
             KafkaRequest request, String group, String topic) {
         if (topic.isEmpty()) {
             // To DeleteQueue, this would mean all topics.
-            return Futures.failed(Failure.of(ErrorReason.UNKNOWN_TOPIC, "the topic name is empty; name a topic"));
+            return Futures.failed(ErrorReason.UNKNOWN_TOPIC, "the topic name is empty; name a topic");
         }
         return request.api()
                 .queueAdmin()

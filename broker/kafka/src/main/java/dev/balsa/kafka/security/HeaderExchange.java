@@ -1,6 +1,5 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.common.error.ErrorReason;
@@ -43,6 +42,6 @@ final class HeaderExchange {
     }
 
     private static FailureException malformed(String message) {
-        return Failure.of(ErrorReason.CREDENTIALS_INVALID, message).toException();
+        return new FailureException(ErrorReason.CREDENTIALS_INVALID, message);
     }
 }

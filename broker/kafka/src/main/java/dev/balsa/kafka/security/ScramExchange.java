@@ -2,7 +2,6 @@ package dev.balsa.kafka.security;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.LoginThrottle;
 import dev.balsa.broker.security.access.Principal;
@@ -99,6 +98,6 @@ final class ScramExchange implements SaslExchange {
                 : "the user name or password is wrong";
         throttle.recordFailure(client.clientHost(), user);
         users.audit().loginFailed(user, client.clientHost(), client.listener(), message);
-        return Failure.of(ErrorReason.CREDENTIALS_INVALID, message).toException();
+        return new FailureException(ErrorReason.CREDENTIALS_INVALID, message);
     }
 }

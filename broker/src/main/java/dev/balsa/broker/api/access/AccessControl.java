@@ -88,10 +88,6 @@ public final class AccessControl implements MetadataListener {
         this.startedNanos = clock.nanos();
     }
 
-    public boolean isEnabled() {
-        return settings.isEnabled();
-    }
-
     /**
      * False while a restarted broker catches up, since the image that it has stored may lack the latest revocations.
      */
@@ -136,20 +132,18 @@ public final class AccessControl implements MetadataListener {
     public static void requireUnexpired(Principal principal, InstantSource wallClock) throws FailureException {
         if (principal.expiresAtMs() != Principal.NEVER && wallClock.millis() >= principal.expiresAtMs()) {
             // Retriable, since the client may have renewed a token that expired on the way.
-            throw Failure.of(
-                            ErrorReason.AUTHENTICATION_UNAVAILABLE,
-                            "the token has expired by this broker's clock; retry with a new one")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.AUTHENTICATION_UNAVAILABLE,
+                    "the token has expired by this broker's clock; retry with a new one");
         }
     }
 
     private static void requireCurrent(SecurityImage security, Principal principal) throws FailureException {
         if (!security.isCurrent(principal)) {
-            throw Failure.of(
-                            ErrorReason.CREDENTIALS_INVALID,
-                            "user " + TopicName.quoted(principal.userName())
-                                    + " was deleted or has a new password; log in again")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.CREDENTIALS_INVALID,
+                    "user " + TopicName.quoted(principal.userName())
+                            + " was deleted or has a new password; log in again");
         }
     }
 

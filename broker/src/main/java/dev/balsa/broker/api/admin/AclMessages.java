@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
@@ -35,8 +34,8 @@ final class AclMessages {
             ResourceType type = given.type();
             AclOperation operation = given.operation();
             if (type == null || operation == null) {
-                throw Failure.of(ErrorReason.INVALID_REQUEST, "an ACL needs resource_type and operation; set both")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "an ACL needs resource_type and operation; set both");
             }
             acls.add(new Acl(
                     message.getPrincipal(),
@@ -91,11 +90,10 @@ final class AclMessages {
     private static <E extends Enum<E>> @Nullable E constant(Class<E> type, String prefix, Enum<?> wire)
             throws FailureException {
         if (!wire.name().startsWith(prefix)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "an ACL has an unknown " + wire.getDeclaringClass().getSimpleName()
-                                    + "; use a value from security.proto")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "an ACL has an unknown " + wire.getDeclaringClass().getSimpleName()
+                            + "; use a value from security.proto");
         }
         String name = wire.name().substring(prefix.length());
         return name.equals("UNSPECIFIED") ? null : Enum.valueOf(type, name);

@@ -234,11 +234,10 @@ public final class ConfigApi {
                         .map(Integer::parseInt)
                         .filter(ms -> ms < minMs || ms > maxMs)
                         .isPresent()) {
-            throw Failure.of(
-                            ErrorReason.INVALID_CONFIG,
-                            name + " must be " + minMs + " to " + maxMs
-                                    + "; for other values, change group.min.session.timeout.ms or group.max.session.timeout.ms")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_CONFIG,
+                    name + " must be " + minMs + " to " + maxMs
+                            + "; for other values, change group.min.session.timeout.ms or group.max.session.timeout.ms");
         }
     }
 
@@ -313,11 +312,10 @@ public final class ConfigApi {
 
     private static ConfigChange change(OptionChange change) throws FailureException {
         if (change.getValue().length() > Short.MAX_VALUE) {
-            throw Failure.of(
-                            ErrorReason.INVALID_CONFIG,
-                            "the value of " + TopicName.quoted(change.getName()) + " is too long; use at most "
-                                    + Short.MAX_VALUE + " characters")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_CONFIG,
+                    "the value of " + TopicName.quoted(change.getName()) + " is too long; use at most "
+                            + Short.MAX_VALUE + " characters");
         }
         ConfigChange.Operation operation = switch (change.getOperation()) {
             case OPERATION_UNSPECIFIED, OPERATION_SET -> ConfigChange.Operation.SET;

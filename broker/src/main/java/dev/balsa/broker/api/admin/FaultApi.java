@@ -3,7 +3,6 @@ package dev.balsa.broker.api.admin;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.Fault;
@@ -55,8 +54,7 @@ public final class FaultApi {
         } catch (IllegalArgumentException e) {
             throw Failures.invalid(String.valueOf(e.getMessage())).toException();
         } catch (IllegalStateException e) {
-            throw Failure.of(ErrorReason.THROTTLED, String.valueOf(e.getMessage()))
-                    .toException();
+            throw new FailureException(ErrorReason.THROTTLED, String.valueOf(e.getMessage()));
         }
     }
 
@@ -85,11 +83,10 @@ public final class FaultApi {
 
     private ActiveFaults enabled() throws FailureException {
         if (faults == null) {
-            throw Failure.of(
-                            ErrorReason.FAULT_INJECTION_OFF,
-                            "fault injection is off at broker " + brokerId
-                                    + "; on a test cluster, set fault.injection.enable=true and restart it")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.FAULT_INJECTION_OFF,
+                    "fault injection is off at broker " + brokerId
+                            + "; on a test cluster, set fault.injection.enable=true and restart it");
         }
         return faults;
     }

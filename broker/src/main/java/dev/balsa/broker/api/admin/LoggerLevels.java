@@ -5,7 +5,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.controller.ConfigChange;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.config.ConfigType;
@@ -50,11 +49,10 @@ final class LoggerLevels {
         for (ConfigChange change : changes) {
             Logger logger = loggers.get(change.name());
             if (logger == null) {
-                throw Failure.of(
-                                ErrorReason.INVALID_CONFIG,
-                                "there is no logger " + TopicName.quoted(change.name())
-                                        + "; describe the loggers to list them")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_CONFIG,
+                        "there is no logger " + TopicName.quoted(change.name())
+                                + "; describe the loggers to list them");
             }
             Level level = level(change);
             updates.add(() -> logger.setLevel(level));
@@ -76,10 +74,9 @@ final class LoggerLevels {
                     .toException();
         }
         if (!LEVELS.contains(change.value())) {
-            throw Failure.of(
-                            ErrorReason.INVALID_CONFIG,
-                            TopicName.quoted(change.value()) + " is no log level; use one of " + LEVELS)
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_CONFIG,
+                    TopicName.quoted(change.value()) + " is no log level; use one of " + LEVELS);
         }
         return Level.toLevel(change.value(), Level.OFF);
     }

@@ -12,7 +12,6 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MembershipRequest;
 import dev.balsa.broker.controller.PartitionMove;
 import dev.balsa.broker.controller.QuorumSurvey;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BrokerState;
@@ -183,8 +182,8 @@ public final class MembershipApi {
         return health.checkCluster().thenCompose(cluster -> {
             Set<Integer> known = cluster.image().brokers().keySet();
             if (!known.containsAll(brokers)) {
-                return Futures.failed(Failure.of(
-                        ErrorReason.UNKNOWN_BROKER, "the request names an unknown broker; the brokers are " + known));
+                return Futures.failed(
+                        ErrorReason.UNKNOWN_BROKER, "the request names an unknown broker; the brokers are " + known);
             }
             List<PartitionId> atRisk = cluster.quorums().atRiskWithout(brokers);
             return atRisk.isEmpty() || checks == 1

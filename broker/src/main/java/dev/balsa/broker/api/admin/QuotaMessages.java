@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.controller.SecurityRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Names;
 import dev.balsa.broker.security.access.Quota;
@@ -43,11 +42,10 @@ final class QuotaMessages {
 
     private static long checked(long rate) throws FailureException {
         if (rate != 0 && (rate < MIN_BYTES_PER_SECOND || rate > MAX_BYTES_PER_SECOND)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "a quota must be " + MIN_BYTES_PER_SECOND + " to " + MAX_BYTES_PER_SECOND
-                                    + " bytes per second, or 0 to remove it, not " + rate)
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "a quota must be " + MIN_BYTES_PER_SECOND + " to " + MAX_BYTES_PER_SECOND
+                            + " bytes per second, or 0 to remove it, not " + rate);
         }
         return rate;
     }

@@ -85,8 +85,7 @@ final class AuthorizedFetch {
     private void requireAll(Access access) throws FailureException {
         if (!request.partitions().stream()
                 .allMatch(partition -> access.allows(AclOperation.READ, topicOf(partition)))) {
-            throw Failure.of(ErrorReason.TOPIC_AUTHORIZATION_FAILED, "access was revoked")
-                    .toException();
+            throw new FailureException(ErrorReason.TOPIC_AUTHORIZATION_FAILED, "access was revoked");
         }
     }
 

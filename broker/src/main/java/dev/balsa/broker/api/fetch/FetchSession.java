@@ -3,7 +3,6 @@ package dev.balsa.broker.api.fetch;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -71,8 +70,7 @@ final class FetchSession {
     }
 
     static FailureException notFound(String cause) {
-        return Failure.of(ErrorReason.FETCH_SESSION_NOT_FOUND, cause + "; send a full fetch request")
-                .toException();
+        return new FailureException(ErrorReason.FETCH_SESSION_NOT_FOUND, cause + "; send a full fetch request");
     }
 
     /**

@@ -7,7 +7,6 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,9 +16,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * front end can write them asynchronously. Buffers that are never released are garbage collected.
  */
 public final class FetchedRecords {
-    /** Offsets from {@code firstOffset} to {@code endOffset}, exclusive, whose batches were omitted. */
-    public record Gap(long firstOffset, long endOffset) {}
-
     private final ReadOutcome.Found found;
     private final AtomicBoolean released = new AtomicBoolean();
 
@@ -81,28 +77,6 @@ public final class FetchedRecords {
      */
     public List<ByteBuffer> batches() {
         return found.batches();
-    }
-
-    /**
-     * Returns where aborted batches were omitted, in offset order. A front end whose clients learn their position from
-     * the batches alone must represent the gaps somehow.
-     *
-     * @param fromOffset the offset that was requested
-     */
-    public List<Gap> gaps(long fromOffset) {
-        List<Gap> gaps = new ArrayList<>();
-        long offset = fromOffset;
-        for (ByteBuffer bytes : batches()) {
-            RecordBatch batch = parse(bytes);
-            if (batch.baseOffset() > offset) {
-                gaps.add(new Gap(offset, batch.baseOffset()));
-            }
-            offset = batch.nextOffset();
-        }
-        if (nextOffset() > offset) {
-            gaps.add(new Gap(offset, nextOffset()));
-        }
-        return gaps;
     }
 
     /** The offset after the last batch, or the requested offset if there is none. */

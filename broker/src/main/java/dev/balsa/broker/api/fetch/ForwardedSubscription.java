@@ -5,7 +5,6 @@ import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
@@ -100,8 +99,8 @@ final class ForwardedSubscription {
             FetchedRecords records = result.orThrow();
             if (!group.equals(router.group(request.partition()))) {
                 records.release();
-                throw Failure.of(ErrorReason.UNKNOWN_TOPIC, "the topic has been deleted; discard its offsets")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.UNKNOWN_TOPIC, "the topic has been deleted; discard its offsets");
             }
             if (offset >= endOffset || context.isCancelled()) {
                 records.release();

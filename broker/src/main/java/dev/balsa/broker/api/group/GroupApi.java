@@ -334,11 +334,10 @@ public final class GroupApi {
                     .forEach(partition -> names.add(topicName(partition.topicId())));
         }
         if (!names.stream().allMatch(name -> name.isEmpty() || access.mayDescribeTopic(name))) {
-            throw Failure.of(
-                            ErrorReason.TOPIC_AUTHORIZATION_FAILED,
-                            "group " + TopicName.quoted(group.name())
-                                    + " consumes topics that this principal may not describe; an administrator can allow it with `balsa acl add`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.TOPIC_AUTHORIZATION_FAILED,
+                    "group " + TopicName.quoted(group.name())
+                            + " consumes topics that this principal may not describe; an administrator can allow it with `balsa acl add`");
         }
         // The group may have been read from disk, and its description is about as large again.
         access.context().memory().reserveListing(2 * GroupsQuota.sizeBytes(group));

@@ -15,7 +15,6 @@ import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
@@ -124,10 +123,9 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
     static Group existing(GroupsState state, String name) throws FailureException {
         Group group = state.group(name);
         if (group == null) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_GROUP,
-                            "there is no group " + TopicName.quoted(name) + "; list the existing groups")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_GROUP,
+                    "there is no group " + TopicName.quoted(name) + "; list the existing groups");
         }
         return group;
     }

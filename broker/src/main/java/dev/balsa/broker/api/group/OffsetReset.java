@@ -6,7 +6,6 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -37,11 +36,10 @@ final class OffsetReset {
     Set<PartitionKey> keys(@Nullable Group existing, TopicCatalog catalog) throws FailureException {
         if (request.getTopicsCount() == 0 && request.getPartitionsCount() == 0) {
             if (existing == null) {
-                throw Failure.of(
-                                ErrorReason.UNKNOWN_GROUP,
-                                "there is no group " + TopicName.quoted(request.getGroup())
-                                        + " with offsets; name topics or partitions to create it")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.UNKNOWN_GROUP,
+                        "there is no group " + TopicName.quoted(request.getGroup())
+                                + " with offsets; name topics or partitions to create it");
             }
             return GroupOffset.committedKeys(existing);
         }

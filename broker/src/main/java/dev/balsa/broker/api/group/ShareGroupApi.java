@@ -182,10 +182,9 @@ public final class ShareGroupApi {
             return router.read(name, deadlineNanos(context), (_, snapshot) -> {
                 Group group = shareGroup(snapshot.state(), name);
                 if (!group.isShare() && !metadata.image().queues().hasGroup(name)) {
-                    throw Failure.of(
-                                    ErrorReason.UNKNOWN_GROUP,
-                                    "there is no share group " + TopicName.quoted(name) + "; list the existing groups")
-                            .toException();
+                    throw new FailureException(
+                            ErrorReason.UNKNOWN_GROUP,
+                            "there is no share group " + TopicName.quoted(name) + "; list the existing groups");
                 }
                 return CompletableFuture.completedFuture(groups.visibleTo(access, group));
             });

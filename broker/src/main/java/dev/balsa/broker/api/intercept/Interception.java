@@ -152,7 +152,7 @@ public final class Interception {
                 case DISCONNECT -> {
                     String message = "the connection was closed by an injected fault; the outcome is unknown";
                     context.disconnect(message);
-                    throw Failure.of(ErrorReason.LEADERSHIP_LOST, message).toException();
+                    throw new FailureException(ErrorReason.LEADERSHIP_LOST, message);
                 }
                 case FAIL -> {
                     Failure failure = Failure.of(action.reason(), "this error was injected by a test");

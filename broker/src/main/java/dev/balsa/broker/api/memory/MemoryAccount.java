@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.memory;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.common.error.ErrorReason;
@@ -77,7 +76,7 @@ public final class MemoryAccount implements AutoCloseable {
      */
     public synchronized void reserveListing(long bytes) throws FailureException {
         if (closed) {
-            throw Failure.of(ErrorReason.THROTTLED, "the request has ended").toException();
+            throw new FailureException(ErrorReason.THROTTLED, "the request has ended");
         }
         memory.listings().acquire(principal, listingBytes, bytes);
         listingBytes += bytes;

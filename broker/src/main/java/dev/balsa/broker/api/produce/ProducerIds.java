@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.common.error.ErrorReason;
@@ -19,11 +18,10 @@ public interface ProducerIds {
     /** @throws FailureException {@code INVALID_RECORD} if the batch has a producer id that was never allocated */
     default void check(CheckedBatch batch) throws FailureException {
         if (batch.isIdempotent() && !isIssued(batch.producerId())) {
-            throw Failure.of(
-                            ErrorReason.INVALID_RECORD,
-                            "this cluster never issued producer id " + batch.producerId()
-                                    + "; obtain one with InitProducer, or use -1 for a batch that is not idempotent")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_RECORD,
+                    "this cluster never issued producer id " + batch.producerId()
+                            + "; obtain one with InitProducer, or use -1 for a batch that is not idempotent");
         }
     }
 }

@@ -168,12 +168,11 @@ public final class WriteValidation {
             @Nullable RequestRegistration registration)
             throws FailureException {
         if (batch.isTransactional() != (registration != null)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_RECORD,
-                            batch.isTransactional()
-                                    ? "the batch is transactional, but the request has no transactional_id; set it, or clear that attribute"
-                                    : "the request has a transactional_id, but the batch is not transactional; set that attribute and the producer fields")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_RECORD,
+                    batch.isTransactional()
+                            ? "the batch is transactional, but the request has no transactional_id; set it, or clear that attribute"
+                            : "the request has a transactional_id, but the batch is not transactional; set that attribute and the producer fields");
         }
         producerIds.check(batch);
         return new Prepared(

@@ -232,17 +232,17 @@ public final class ControllerPeers implements ControllerLink {
     private CompletableFuture<BrokerHeartbeatResponse> onBrokerHeartbeat(
             PeerHandlers.Call call, BrokerHeartbeatRequest request) {
         if (local.controller().leadingTerm() == 0) {
-            return failed(ErrorReason.NOT_LEADER, "this broker is not the active controller");
+            return Futures.failed(ErrorReason.NOT_LEADER, "this broker is not the active controller");
         }
         MetadataImage image = local.metadata().image();
         BrokerRegistration known = image.broker(request.getBrokerId());
         if (known == null || !known.incarnation().equals(Ids.uuid(request.getIncarnation()))) {
-            return failed(
+            return Futures.failed(
                     ErrorReason.UNKNOWN_BROKER,
                     "broker " + request.getBrokerId() + " is not registered with this data directory");
         }
         if (known.features().max() != request.getMaxFeatureLevel()) {
-            return failed(
+            return Futures.failed(
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         local.liveness().onHeartbeat(request.getBrokerId());
@@ -275,7 +275,7 @@ public final class ControllerPeers implements ControllerLink {
                 throw new IllegalArgumentException("an incarnation is missing");
             }
         } catch (IllegalArgumentException e) {
-            return failed(ErrorReason.INVALID_REQUEST, "invalid replica report: " + e.getMessage());
+            return Futures.failed(ErrorReason.INVALID_REQUEST, "invalid replica report: " + e.getMessage());
         }
         return submit(call, report).thenApply(reply -> ReportReplicasResponse.getDefaultInstance());
     }
@@ -344,12 +344,7 @@ public final class ControllerPeers implements ControllerLink {
             }
             return BrokerRegistration.of(canonical.build());
         } catch (IllegalArgumentException e) {
-            throw Failure.of(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage())
-                    .toException();
+            throw new FailureException(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage());
         }
-    }
-
-    private static <T> CompletableFuture<T> failed(ErrorReason reason, String message) {
-        return CompletableFuture.failedFuture(Failure.of(reason, message).toException());
     }
 }

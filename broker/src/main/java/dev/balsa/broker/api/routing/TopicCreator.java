@@ -3,7 +3,6 @@ package dev.balsa.broker.api.routing;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Principal;
@@ -38,10 +37,9 @@ public record TopicCreator(Principal principal, String host, boolean isRestricte
         if (isRestricted
                 && !security.allows(principal.name(), host, AclOperation.CREATE, Resource.topic(topic))
                 && !security.allows(principal.name(), host, AclOperation.CREATE, Resource.CLUSTER)) {
-            throw Failure.of(
-                            ErrorReason.TOPIC_AUTHORIZATION_FAILED,
-                            "the principal may not create the topic; an administrator can allow it with `balsa acl add`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.TOPIC_AUTHORIZATION_FAILED,
+                    "the principal may not create the topic; an administrator can allow it with `balsa acl add`");
         }
     }
 }

@@ -137,11 +137,9 @@ public final class SearchApi {
         }
         String topicId = topic.id().toString();
         if (!request.getTopicId().isEmpty() && !request.getTopicId().equals(topicId)) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_TOPIC,
-                            "topic " + TopicName.quoted(topic.name())
-                                    + " was deleted and created again; start a new search")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_TOPIC,
+                    "topic " + TopicName.quoted(topic.name()) + " was deleted and created again; start a new search");
         }
         SearchRecordsRequest.Builder step = request.toBuilder()
                 .setTopicId(topicId)

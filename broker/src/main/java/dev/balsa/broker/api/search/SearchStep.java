@@ -189,11 +189,10 @@ final class SearchStep {
             }
             advance(range, records.nextOffset());
         } catch (InvalidBatchException e) {
-            throw Failure.of(
-                            ErrorReason.INVALID_RECORD,
-                            "the batch at offset " + range.getStartOffset() + " of " + partition(range)
-                                    + " cannot be decoded: " + e.getMessage() + "; search from a later offset")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_RECORD,
+                    "the batch at offset " + range.getStartOffset() + " of " + partition(range) + " cannot be decoded: "
+                            + e.getMessage() + "; search from a later offset");
         }
     }
 

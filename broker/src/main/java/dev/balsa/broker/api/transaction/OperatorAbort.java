@@ -32,10 +32,10 @@ record OperatorAbort(
             }
             OpenTransaction open = found.get();
             if (open.producerEpoch() != epoch) {
-                return Futures.failed(Failure.of(
+                return Futures.failed(
                         ErrorReason.PRODUCER_FENCED,
                         "the open transaction of producer id " + producerId + " has epoch " + open.producerEpoch()
-                                + ", not " + epoch + "; describe the partition's producers again"));
+                                + ", not " + epoch + "; describe the partition's producers again");
             }
             return preventCommit(replica, open)
                     .thenCompose(isPrevented -> isPrevented

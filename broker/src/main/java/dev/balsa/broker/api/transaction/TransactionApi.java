@@ -14,7 +14,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -137,10 +136,8 @@ public final class TransactionApi {
             for (PartitionId partition : partitions) {
                 PartitionAssignment assignment = image.partition(partition.topic(), partition.partition());
                 if (assignment == null || partition.topic().equals(TransactionCoordinators.TOPIC)) {
-                    throw Failure.of(
-                                    ErrorReason.UNKNOWN_PARTITION,
-                                    "there is no " + partition + "; refresh the metadata")
-                            .toException();
+                    throw new FailureException(
+                            ErrorReason.UNKNOWN_PARTITION, "there is no " + partition + "; refresh the metadata");
                 }
                 participants.add(assignment.partition().group());
             }

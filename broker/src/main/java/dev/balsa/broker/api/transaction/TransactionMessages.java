@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.transaction;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.common.error.ErrorReason;
@@ -14,11 +13,10 @@ public final class TransactionMessages {
     public static TransactionIdentity identity(TransactionalProducer message) throws FailureException {
         int epoch = message.getProducerEpoch();
         if (epoch < 0 || epoch > Short.MAX_VALUE) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "producer_epoch is " + epoch
-                                    + "; use that of the last InitTransactions or EndTransaction response")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "producer_epoch is " + epoch
+                            + "; use that of the last InitTransactions or EndTransaction response");
         }
         return new TransactionIdentity(message.getTransactionalId(), message.getProducerId(), (short) epoch);
     }

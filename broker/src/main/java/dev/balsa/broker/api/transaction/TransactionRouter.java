@@ -9,7 +9,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
@@ -41,11 +40,10 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
     protected void check(String transactionalId) throws FailureException {
         int bytes = transactionalId.getBytes(StandardCharsets.UTF_8).length;
         if (bytes < 1 || bytes > MAX_ID_BYTES || transactionalId.codePoints().anyMatch(Character::isISOControl)) {
-            throw Failure.of(
-                            ErrorReason.INVALID_TRANSACTIONAL_ID,
-                            "invalid transactional id " + TopicName.quoted(transactionalId) + "; use 1 to "
-                                    + MAX_ID_BYTES + " bytes without control characters")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_TRANSACTIONAL_ID,
+                    "invalid transactional id " + TopicName.quoted(transactionalId) + "; use 1 to " + MAX_ID_BYTES
+                            + " bytes without control characters");
         }
         if (metadata.image().brokers().isEmpty()) {
             throw Failures.noLeader("this broker has not received the cluster metadata yet")

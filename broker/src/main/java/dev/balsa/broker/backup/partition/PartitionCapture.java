@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup.partition;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.ReplicaContext;
@@ -50,19 +49,17 @@ public record PartitionCapture(
         // The segments, and with them the log start, can be ahead of the applied entries.
         long startOffset = Math.min(reads.startOffset(), endOffset);
         if (log.missingCompactedOffset() > 0 || tiering.remote().lostOffset() > startOffset) {
-            throw Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "the leader of " + id(log)
-                                    + " has lost its oldest records; repair it or move the leadership, see `balsa cluster health`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.NO_LEADER,
+                    "the leader of " + id(log)
+                            + " has lost its oldest records; repair it or move the leadership, see `balsa cluster health`");
         }
         if (reads.startsLate()) {
-            throw Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "the leader of " + id(log) + " has lost its oldest records; start the partition's other"
-                                    + " brokers or, if no replica has those records, give them up with"
-                                    + " `balsa topic delete-records --before " + startOffset + "`")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.NO_LEADER,
+                    "the leader of " + id(log) + " has lost its oldest records; start the partition's other"
+                            + " brokers or, if no replica has those records, give them up with"
+                            + " `balsa topic delete-records --before " + startOffset + "`");
         }
         applied.onCompacted(log.compacted().endOffset());
         RemoteSegments remote = tiering.remote();

@@ -1,6 +1,7 @@
 package dev.balsa.broker.backup.partition;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -102,9 +103,7 @@ public final class PartitionCaptures {
             String cutId, PartitionId partition, SavedQueues queues, boolean isTiered, long leaseMs) {
         PartitionReplica replica = replicas.find(partition);
         if (replica == null) {
-            return CompletableFuture.failedFuture(
-                    Failure.of(ErrorReason.NO_LEADER, "this broker has no running replica of " + partition)
-                            .toException());
+            return Futures.failed(ErrorReason.NO_LEADER, "this broker has no running replica of " + partition);
         }
         Cut cut = open(cutId, leaseMs);
         return replica.afterBarrier(

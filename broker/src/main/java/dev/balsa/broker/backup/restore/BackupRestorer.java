@@ -5,7 +5,6 @@ import dev.balsa.broker.backup.Restores;
 import dev.balsa.broker.backup.RunningJob;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.RestoreRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
@@ -79,11 +78,10 @@ public record BackupRestorer(RestoreDependencies dependencies) implements Restor
 
     private void check(RestoreBackupRequest request, RestorePlan plan, MetadataImage image) throws FailureException {
         if (plan.topics().isEmpty() && !request.getTopic().isEmpty()) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "backup " + request.getBackupId() + " has no topic " + request.getTopic()
-                                    + "; check the name, or choose another backup")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "backup " + request.getBackupId() + " has no topic " + request.getTopic()
+                            + "; check the name, or choose another backup");
         }
         if (dependencies.enforcesAcls()) {
             RestoreChecks.requireAdministrator(plan, image);

@@ -8,7 +8,6 @@ import dev.balsa.broker.backup.ObjectRebuild;
 import dev.balsa.broker.backup.partition.CapturedState;
 import dev.balsa.broker.backup.partition.PartitionBackups;
 import dev.balsa.broker.config.TopicOption;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.objectstore.ListingPages;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -173,10 +172,10 @@ final class PartitionSalvage {
         boolean wasTiered =
                 Boolean.parseBoolean(partition.topic().configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
         return wasTiered && !partition.topic().isTiered()
-                ? Futures.failed(Failure.of(
+                ? Futures.failed(
                         ErrorReason.INVALID_CONFIG,
                         "the backup has records of " + topic() + " only as tiered segments, which would be deleted;"
-                                + " omit remote.storage.enable=false, and turn tiering off afterwards"))
+                                + " omit remote.storage.enable=false, and turn tiering off afterwards")
                 : tasks.requireOwnStore("keep the tiered segments of " + topic());
     }
 

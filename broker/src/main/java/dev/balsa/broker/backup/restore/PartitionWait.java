@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.backup.RunningJob;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -108,8 +107,7 @@ final class PartitionWait {
                     error = Optional.of(id + ": " + replica.getError());
                 }
                 if (replica.getPermanent() && !led.contains(group)) {
-                    throw Failure.of(ErrorReason.OBJECT_CORRUPT, id + ": " + replica.getError())
-                            .toException();
+                    throw new FailureException(ErrorReason.OBJECT_CORRUPT, id + ": " + replica.getError());
                 }
             }
         }

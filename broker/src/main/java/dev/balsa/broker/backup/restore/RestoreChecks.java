@@ -3,9 +3,9 @@ package dev.balsa.broker.backup.restore;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.backup.BackupKeys;
 import dev.balsa.broker.backup.BackupSchedule;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.RestoreRequest;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.ConfigScope;
@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Compares a restore with the cluster that it is about to start in. */
@@ -43,18 +42,17 @@ final class RestoreChecks {
     static void requireFreeNames(RestoreBackupRequest request, MetadataImage image) throws FailureException {
         if (request.getTopic().isEmpty()) {
             if (!request.getNewName().isEmpty()) {
-                throw Failure.of(ErrorReason.INVALID_REQUEST, "a new name needs a topic; name the topic to restore")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_REQUEST, "a new name needs a topic; name the topic to restore");
             }
             List<String> topics = image.topics().keySet().stream()
                     .filter(name -> !TopicName.isInternal(name))
                     .toList();
             if (!topics.isEmpty()) {
-                throw Failure.of(
-                                ErrorReason.CLUSTER_NOT_EMPTY,
-                                "this cluster has topics (" + abbreviate(topics)
-                                        + "); restore into a new cluster, or restore a single topic under a new name")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.CLUSTER_NOT_EMPTY,
+                        "this cluster has topics (" + abbreviate(topics)
+                                + "); restore into a new cluster, or restore a single topic under a new name");
             }
             return;
         }
@@ -62,10 +60,9 @@ final class RestoreChecks {
         TopicName.checkForUsers(request.getTopic());
         TopicName.checkForUsers(name);
         if (image.topic(name) != null) {
-            throw Failure.of(
-                            ErrorReason.TOPIC_EXISTS,
-                            "topic " + name + " exists already; restore it under a new name, or delete it first")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.TOPIC_EXISTS,
+                    "topic " + name + " exists already; restore it under a new name, or delete it first");
         }
     }
 
@@ -84,15 +81,14 @@ final class RestoreChecks {
                 .filter(acl -> acl.type() == ResourceType.CLUSTER && administers(image.security(), acl))
                 .toList();
         if (!grants.isEmpty() && grants.stream().noneMatch(acl -> administers(after, acl))) {
-            throw Failure.of(
-                            ErrorReason.INVALID_REQUEST,
-                            "the ACLs of the backup would lock out "
-                                    + abbreviate(grants.stream()
-                                            .map(Acl::principal)
-                                            .distinct()
-                                            .toList())
-                                    + "; allow ALTER on the cluster to another user, or use a super user and remove this cluster's ACLs")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_REQUEST,
+                    "the ACLs of the backup would lock out "
+                            + abbreviate(grants.stream()
+                                    .map(Acl::principal)
+                                    .distinct()
+                                    .toList())
+                            + "; allow ALTER on the cluster to another user, or use a super user and remove this cluster's ACLs");
         }
     }
 
@@ -200,7 +196,6 @@ final class RestoreChecks {
     }
 
     private static String abbreviate(List<String> names) {
-        return names.stream().limit(MAX_NAMES).map(TopicName::quoted).collect(Collectors.joining(", "))
-                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+        return Problem.abbreviate(names.stream().map(TopicName::quoted).toList(), MAX_NAMES);
     }
 }

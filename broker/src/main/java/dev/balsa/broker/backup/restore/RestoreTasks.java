@@ -85,11 +85,10 @@ abstract class RestoreTasks {
                                                         .isEmpty()
                                         ? CompletableFuture.completedFuture(true)
                                         : Futures.failed(
-                                                Failure.of(
-                                                        ErrorReason.INVALID_CONFIG,
-                                                        "the cluster needs an object store that it can write, to "
-                                                                + purpose
-                                                                + "; set object.store.url to one on every node, and pass the store of the backup with --from"))));
+                                                ErrorReason.INVALID_CONFIG,
+                                                "the cluster needs an object store that it can write, to "
+                                                        + purpose
+                                                        + "; set object.store.url to one on every node, and pass the store of the backup with --from")));
     }
 
     /** Starts the actions in order, on the control thread, and none after a failure. */

@@ -72,9 +72,9 @@ final class RetriedTasks extends RestoreTasks {
     private <T> CompletableFuture<T> start(Futures.Start<T> task) {
         return job.stored().getFencedDirectories() == metadata.image().fenced().size()
                 ? Futures.attempt(task)
-                : Futures.failed(Failure.of(
+                : Futures.failed(
                         ErrorReason.INVALID_REQUEST,
                         "a forced recovery has interrupted the restore, so its topics and offsets may be incomplete;"
-                                + " unless they are in use, delete the topics and restore again"));
+                                + " unless they are in use, delete the topics and restore again");
     }
 }

@@ -2,7 +2,6 @@ package dev.balsa.broker.backup.restore;
 
 import dev.balsa.broker.backup.LostRanges;
 import dev.balsa.broker.backup.NeededObject;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BatchLimit;
@@ -106,8 +105,7 @@ final class Salvage {
     /** @throws FailureException unless the restore may go on without the range */
     void lose(LostRange range) throws FailureException {
         if (!readsAll()) {
-            throw Failure.of(ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(range))
-                    .toException();
+            throw new FailureException(ErrorReason.OBJECT_CORRUPT, "cannot restore " + LostRanges.describe(range));
         }
         record(range);
     }
@@ -169,12 +167,12 @@ final class Salvage {
         return tasks.onStore(store -> store.own().spareBytes())
                 .thenCompose(spareBytes -> spareBytes >= neededBytes
                         ? CompletableFuture.completedFuture(null)
-                        : Futures.failed(Failure.of(
+                        : Futures.failed(
                                 ErrorReason.INVALID_REQUEST,
                                 "the restore needs " + Math.ceilDiv(neededBytes, 1 << 20)
                                         + " MiB in the object store for tiered segments, which has "
                                         + (spareBytes >> 20)
-                                        + " MiB to spare; free or add space there, or restore fewer topics")));
+                                        + " MiB to spare; free or add space there, or restore fewer topics"));
     }
 
     private PartitionSalvage.Result result(RestorePlan.Partition partition) {

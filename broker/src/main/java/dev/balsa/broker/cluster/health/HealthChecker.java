@@ -1,7 +1,8 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -90,14 +91,15 @@ public final class HealthChecker {
                 return CompletableFuture.completedFuture(new TopicHealth(evidence.image(), partitions));
             }
             return evidence.isImageStale()
-                    ? failed(ErrorReason.NO_LEADER, "this broker is behind the metadata log; retry on another one")
-                    : failed(ErrorReason.UNKNOWN_TOPIC, "topic " + TopicName.quoted(topic) + " does not exist");
+                    ? Futures.failed(
+                            ErrorReason.NO_LEADER, "this broker is behind the metadata log; retry on another one")
+                    : Futures.failed(ErrorReason.UNKNOWN_TOPIC, "topic " + TopicName.quoted(topic) + " does not exist");
         });
     }
 
     private CompletableFuture<ClusterEvidence> collect(String topic) {
         if (!permits.tryAcquire()) {
-            return failed(ErrorReason.THROTTLED, "too many health checks are in flight; retry shortly");
+            return Futures.failed(ErrorReason.THROTTLED, "too many health checks are in flight; retry shortly");
         }
         MetadataImage image = metadata.image();
         TopicImage named = image.topic(topic);
@@ -171,8 +173,7 @@ public final class HealthChecker {
                     delayMs,
                     TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
-            due.completeExceptionally(
-                    Failure.of(ErrorReason.NO_LEADER, "this broker is stopping").toException());
+            due.completeExceptionally(new FailureException(ErrorReason.NO_LEADER, "this broker is stopping"));
         }
         return due;
     }
@@ -202,9 +203,5 @@ public final class HealthChecker {
                 .collect(Collectors.toSet());
         return new ClusterEvidence(
                 inspector.brokerId(), metadata.image(), controllers.get(), reports, failures, connected, earlier);
-    }
-
-    private static <T> CompletableFuture<T> failed(ErrorReason reason, String message) {
-        return CompletableFuture.failedFuture(Failure.of(reason, message).toException());
     }
 }

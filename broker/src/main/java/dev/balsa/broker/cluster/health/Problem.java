@@ -5,7 +5,6 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * One cause of an unhealthy cluster, or one warning. Partitions that are affected in the same way share one problem.
@@ -41,13 +40,17 @@ public record Problem(Severity severity, String kind, int brokerId, String messa
 
     /** Lists a few of the partitions for a message, those of internal topics last, and counts the others. */
     public static String names(List<PartitionId> partitions) {
-        String named = partitions.stream()
+        List<String> names = partitions.stream()
                 .sorted(Comparator.comparing(
                         id -> TopicName.isInternal(id.topic()) || id.topic().equals(MetadataGroup.TOPIC)))
-                .limit(MAX_NAMED_PARTITIONS)
                 .map(id -> id.topic() + "-" + id.partition())
-                .collect(Collectors.joining(", "));
-        int others = partitions.size() - MAX_NAMED_PARTITIONS;
-        return others > 0 ? named + " and " + others + " more" : named;
+                .toList();
+        return abbreviate(names, MAX_NAMED_PARTITIONS);
+    }
+
+    /** Lists up to {@code max} of the names for a message, and counts the others. */
+    public static String abbreviate(List<String> names, int max) {
+        String listed = String.join(", ", names.subList(0, Math.min(names.size(), max)));
+        return names.size() > max ? listed + " and " + (names.size() - max) + " more" : listed;
     }
 }

@@ -2,8 +2,8 @@ package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -81,7 +81,7 @@ public final class ClusterRecovery {
         ids.add(self.brokerId());
         MetadataImage earlier = metadata.image();
         var inspections = ids.stream().map(peers::inspect).toList();
-        return all(inspections).thenCompose(_ -> {
+        return Futures.allDone(inspections).thenCompose(_ -> {
             try {
                 return recover(
                         inspections.stream()
@@ -121,11 +121,10 @@ public final class ClusterRecovery {
         }
         List<LostGroup> groups = planner.lostGroups();
         if (!knowsBrokers && !groups.isEmpty() && !planner.fenced().containsAll(planner.lostDirectories())) {
-            throw Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "broker " + self.brokerId() + " has just started, and waits for running brokers that may"
-                                    + " have newer data; retry in a few seconds")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.NO_LEADER,
+                    "broker " + self.brokerId() + " has just started, and waits for running brokers that may"
+                            + " have newer data; retry in a few seconds");
         }
         boolean complete = groups.isEmpty();
         List<? extends CompletableFuture<?>> calls = List.of();
@@ -137,7 +136,7 @@ public final class ClusterRecovery {
             complete &= calls.isEmpty() && isController && !planner.isElectionPending();
         }
         RecoveryOutcome progress = new RecoveryOutcome.Progress(complete, groups, planner.unreachableBrokers());
-        return all(calls).thenApply(_ -> progress);
+        return Futures.allDone(calls).thenApply(_ -> progress);
     }
 
     private static void checkDeclaration(RecoveryPlanner planner, Set<Integer> declaredLost) throws FailureException {
@@ -222,11 +221,7 @@ public final class ClusterRecovery {
         return controller.submit(command, clock.nanos() + COMMAND_TIMEOUT_NANOS);
     }
 
-    private static CompletableFuture<Void> all(List<? extends CompletableFuture<?>> calls) {
-        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
-    }
-
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -158,11 +158,10 @@ public final class LocalRecovery {
     private CompletableFuture<?> checkRecipient(ReplicaId recipient) {
         return recipient.equals(self)
                 ? CompletableFuture.completedFuture(self)
-                : CompletableFuture.failedFuture(Failure.of(
-                                ErrorReason.INVALID_REQUEST,
-                                "data directory " + recipient + " was replaced by " + self
-                                        + " during the recovery; repeat the dry run")
-                        .toException());
+                : Futures.failed(
+                        ErrorReason.INVALID_REQUEST,
+                        "data directory " + recipient + " was replaced by " + self
+                                + " during the recovery; repeat the dry run");
     }
 
     private CompletableFuture<List<Survivor>> survivors(List<ReplicaInspection> replicas) {
@@ -170,14 +169,13 @@ public final class LocalRecovery {
         Set<RaftGroupId> unseen = new TreeSet<>(haltedGroups.get());
         replicas.forEach(replica -> unseen.remove(replica.group()));
         if (!unseen.isEmpty()) {
-            return CompletableFuture.failedFuture(Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "broker " + self.brokerId() + " is reopening its halted replicas of " + unseen
-                                    + "; try again, and restart that broker if this persists")
-                    .toException());
+            return Futures.failed(
+                    ErrorReason.NO_LEADER,
+                    "broker " + self.brokerId() + " is reopening its halted replicas of " + unseen
+                            + "; try again, and restart that broker if this persists");
         }
         var survivors = replicas.stream().map(this::survivor).toList();
-        return CompletableFuture.allOf(survivors.toArray(CompletableFuture<?>[]::new))
+        return Futures.allDone(survivors)
                 .thenApply(_ ->
                         survivors.stream().map(CompletableFuture::resultNow).toList());
     }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.peer.PeerCallException;
 import dev.balsa.broker.peer.PeerCalls;
@@ -98,12 +98,11 @@ public record RecoveryPeers(int localId, PeerCalls peers, VerifiedDirectories ve
             return Optional.empty();
         }
         if (response.getStartId() != 0 && !verified.isAdmitted(brokerId, response.getStartId())) {
-            throw new CompletionException(Failure.of(
-                            ErrorReason.NO_LEADER,
-                            "broker " + localId + " has not verified the lineage of broker " + brokerId
-                                    + "; retry, and if that does not help, see the logs of both for a copied data"
-                                    + " directory")
-                    .toException());
+            throw new CompletionException(new FailureException(
+                    ErrorReason.NO_LEADER,
+                    "broker " + localId + " has not verified the lineage of broker " + brokerId
+                            + "; retry, and if that does not help, see the logs of both for a copied data"
+                            + " directory"));
         }
         return Optional.of(RecoveryMessages.decode(response));
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
@@ -309,7 +310,7 @@ public final class HaltRecovery {
                         .exceptionally(_ -> new Outcome.NotLeader()))
                 .toList();
         replica.isBusy = true;
-        var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+        var _ = Futures.allDone(responses)
                 .thenRun(() -> execute(() -> onResponses(
                         replica,
                         responses.stream().map(CompletableFuture::resultNow).toList())));

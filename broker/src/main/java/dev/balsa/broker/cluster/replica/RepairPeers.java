@@ -2,7 +2,6 @@ package dev.balsa.broker.cluster.replica;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
 import dev.balsa.broker.peer.PeerCalls;
@@ -50,11 +49,9 @@ public record RepairPeers(PeerCalls peers) {
         try {
             return CompletableFuture.completedFuture(read.run());
         } catch (IOException e) {
-            throw Failure.of(ErrorReason.NO_LEADER, "cannot read the entries: " + e.getMessage())
-                    .toException();
+            throw new FailureException(ErrorReason.NO_LEADER, "cannot read the entries: " + e.getMessage());
         } catch (IllegalArgumentException e) {
-            throw Failure.of(ErrorReason.INVALID_REQUEST, String.valueOf(e.getMessage()))
-                    .toException();
+            throw new FailureException(ErrorReason.INVALID_REQUEST, String.valueOf(e.getMessage()));
         }
     }
 

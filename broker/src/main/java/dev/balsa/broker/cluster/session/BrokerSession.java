@@ -2,6 +2,7 @@ package dev.balsa.broker.cluster.session;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -10,7 +11,6 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -210,8 +210,7 @@ public final class BrokerSession {
     }
 
     private static Failure failureOf(Throwable thrown) {
-        Throwable cause =
-                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        Throwable cause = Futures.cause(thrown);
         return cause instanceof FailureException expected
                 ? expected.failure()
                 : Failure.of(ErrorReason.INTERNAL, String.valueOf(cause));

@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
@@ -88,17 +87,16 @@ final class CommitHold {
 
     /** Ends the hold, and returns the delayed commands. */
     List<TransactionCommand> end() {
-        drained.completeExceptionally(Failure.of(
+        drained.completeExceptionally(
+                new FailureException(
                         ErrorReason.NO_LEADER,
-                        "committed transactions did not reach all of their partitions in time for the backup; see `balsa cluster health`")
-                .toException());
+                        "committed transactions did not reach all of their partitions in time for the backup; see `balsa cluster health`"));
         return delayed.values().stream().flatMap(List::stream).toList();
     }
 
     static FailureException broken() {
-        return Failure.of(
-                        ErrorReason.NO_LEADER,
-                        "a transaction coordinator resumed its commits before the backup had its consistent cut; retry")
-                .toException();
+        return new FailureException(
+                ErrorReason.NO_LEADER,
+                "a transaction coordinator resumed its commits before the backup had its consistent cut; retry");
     }
 }

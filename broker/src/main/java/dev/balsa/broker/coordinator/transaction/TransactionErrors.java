@@ -15,20 +15,20 @@ final class TransactionErrors {
     private TransactionErrors() {}
 
     static FailureException unknownId(String name) {
-        return error(
+        return new FailureException(
                 ErrorReason.UNKNOWN_TRANSACTIONAL_ID,
                 id(name) + " was never initialized, or has expired; initialize a new producer with it");
     }
 
     static FailureException invalidTimeout(int timeoutMs, int maxMs) {
-        return error(
+        return new FailureException(
                 ErrorReason.INVALID_TRANSACTION_TIMEOUT,
                 "the transaction timeout is " + timeoutMs + " ms; use 1 to " + maxMs
                         + ", or raise the brokers' transaction.max.timeout.ms");
     }
 
     static FailureException fenced(String name) {
-        return error(
+        return new FailureException(
                 ErrorReason.PRODUCER_FENCED,
                 "another producer has taken over " + id(name)
                         + "; close this one, and give producers that run at the same time different ids");
@@ -40,24 +40,24 @@ final class TransactionErrors {
             case ABORTED_BY_OPERATOR -> "was aborted by an operator";
             default -> "was aborted by its producer";
         };
-        return error(
+        return new FailureException(
                 ErrorReason.TRANSACTION_ABORTED,
                 "the transaction of " + id(id.name()) + " " + cause + "; abort it, then begin a new one");
     }
 
     /** @param problem follows the name of the transaction, and includes a remedy */
     static FailureException invalidState(TransactionIdentity transaction, String problem) {
-        return error(ErrorReason.INVALID_TRANSACTION_STATE, transaction + " " + problem);
+        return new FailureException(ErrorReason.INVALID_TRANSACTION_STATE, transaction + " " + problem);
     }
 
     static FailureException alreadyInitialized(String name) {
-        return error(
+        return new FailureException(
                 ErrorReason.INVALID_TRANSACTION_STATE,
                 "this instance has already used " + id(name) + "; initialize it with a new instance id");
     }
 
     static FailureException tooLarge() {
-        return error(
+        return new FailureException(
                 ErrorReason.TRANSACTION_TOO_LARGE,
                 "a transaction can write to at most " + TransactionSettings.MAX_PARTICIPANTS
                         + " partitions; abort it, and divide the writes among several");
@@ -96,14 +96,14 @@ final class TransactionErrors {
     }
 
     static FailureException sequenceReused(String name, long sequence, long latest) {
-        return error(
+        return new FailureException(
                 ErrorReason.SEQUENCE_REUSED,
                 id(name) + " has committed a different request with sequence " + sequence
                         + "; give a new request a sequence above " + latest);
     }
 
     static FailureException staleSequence(String name, long sequence, long latest) {
-        return error(
+        return new FailureException(
                 ErrorReason.OUT_OF_ORDER_SEQUENCE,
                 id(name) + " has moved on from sequence " + sequence + " to " + latest
                         + "; send one request at a time, and give a new request a sequence above " + latest);
@@ -111,9 +111,5 @@ final class TransactionErrors {
 
     private static String id(String name) {
         return "transactional id " + TopicName.quoted(name);
-    }
-
-    private static FailureException error(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
     }
 }

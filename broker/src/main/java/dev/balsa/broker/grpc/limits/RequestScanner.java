@@ -5,7 +5,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.WireFormat;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.Record;
@@ -194,6 +193,6 @@ final class RequestScanner {
     }
 
     static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -8,7 +8,6 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
@@ -273,6 +272,6 @@ public final class RequestParser {
         String place = path.isEmpty()
                 ? "the request"
                 : path.substring(0, Math.min(path.length(), MAX_PATH_CHARS)).replaceAll("\\P{Print}", "?");
-        return Failure.of(ErrorReason.INVALID_REQUEST, place + " " + problem).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, place + " " + problem);
     }
 }

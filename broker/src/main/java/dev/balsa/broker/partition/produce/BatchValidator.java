@@ -160,21 +160,19 @@ public final class BatchValidator {
 
     private static FailureException toFailure(InvalidBatchException e) {
         if (e.problem() == InvalidBatchException.Problem.PAYLOAD_TOO_LARGE) {
-            return Failure.of(
-                            ErrorReason.RECORD_TOO_LARGE,
-                            e.getMessage()
-                                    + "; send smaller batches or records, or for up to 64 MiB give the brokers 1 GiB of heap")
-                    .toException();
+            return new FailureException(
+                    ErrorReason.RECORD_TOO_LARGE,
+                    e.getMessage()
+                            + "; send smaller batches or records, or for up to 64 MiB give the brokers 1 GiB of heap");
         }
         return e.isCorruption()
-                ? Failure.of(
-                                ErrorReason.CORRUPT_BATCH,
-                                "corrupt record batch: " + e.getMessage() + "; nothing was written, retrying is safe")
-                        .toException()
+                ? new FailureException(
+                        ErrorReason.CORRUPT_BATCH,
+                        "corrupt record batch: " + e.getMessage() + "; nothing was written, retrying is safe")
                 : invalid("invalid record batch: " + e.getMessage() + "; nothing was written, correct the producer");
     }
 
     private static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_RECORD, message).toException();
+        return new FailureException(ErrorReason.INVALID_RECORD, message);
     }
 }

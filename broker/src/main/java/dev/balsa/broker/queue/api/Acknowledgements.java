@@ -150,7 +150,7 @@ final class Acknowledgements {
                             ? Futures.failed(deleted())
                             : shared.resolver().catchUp().thenCompose(_ -> send(unknown, true))));
         }
-        return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new));
+        return Futures.allDone(parts);
     }
 
     private PartitionRouter.Target route(QueueImage queue, PartitionId partition) {

@@ -6,7 +6,6 @@ import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.GroupOptions;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -57,14 +56,13 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
         Access access = accessControl.of(contextOf(author));
         Resource resource = Resource.topic(source);
         if (access.allows(AclOperation.READ, Resource.topic(target)) && !access.allows(AclOperation.READ, resource)) {
-            throw Failure.of(
-                            resource.type().denial(),
-                            "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
-                                    + option
-                                    + ", may read the dead letters but is not allowed the operation READ on topic "
-                                    + TopicName.quoted(source)
-                                    + "; allow it with `balsa acl add`, or set that option again as another principal")
-                    .toException();
+            throw new FailureException(
+                    resource.type().denial(),
+                    "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
+                            + option
+                            + ", may read the dead letters but is not allowed the operation READ on topic "
+                            + TopicName.quoted(source)
+                            + "; allow it with `balsa acl add`, or set that option again as another principal");
         }
     }
 
@@ -72,15 +70,13 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     private static void require(Access access, AclOperation operation, String topic) throws FailureException {
         Resource resource = Resource.topic(topic);
         if (!access.allows(operation, resource)) {
-            throw Failure.of(
-                            resource.type().denial(),
-                            "principal "
-                                    + TopicName.quoted(
-                                            access.context().principal().name())
-                                    + ", which has set it, is not allowed the operation " + operation + " on topic "
-                                    + TopicName.quoted(topic) + "; allow it with `balsa acl add`, or set the group's "
-                                    + OPTION + " again as a principal with both READ on the queue's topic and WRITE")
-                    .toException();
+            throw new FailureException(
+                    resource.type().denial(),
+                    "principal "
+                            + TopicName.quoted(access.context().principal().name())
+                            + ", which has set it, is not allowed the operation " + operation + " on topic "
+                            + TopicName.quoted(topic) + "; allow it with `balsa acl add`, or set the group's "
+                            + OPTION + " again as a principal with both READ on the queue's topic and WRITE");
         }
     }
 

@@ -154,8 +154,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
             try {
                 original = pending.deadLetter().decode();
             } catch (InvalidBatchException e) {
-                throw Failure.of(ErrorReason.INVALID_RECORD, "the record cannot be decoded (" + e.getMessage() + ")")
-                        .toException();
+                throw new FailureException(
+                        ErrorReason.INVALID_RECORD, "the record cannot be decoded (" + e.getMessage() + ")");
             }
             List<BatchRecord.Header> headers = new ArrayList<>(original.headers());
             headers.removeIf(header -> DeadLetterHeaders.isReserved(header.key()));

@@ -5,7 +5,6 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -66,10 +65,9 @@ public record DeliveryDependencies(
 
     /** Returns the same future, which fails if it is not complete in time. */
     <T> CompletableFuture<T> within(long timeoutNanos, CompletableFuture<T> future) {
-        Runnable expire = () -> future.completeExceptionally(Failure.of(
-                        ErrorReason.COMMIT_TIMEOUT,
-                        "the partition's leader did not commit the request in time; send it again")
-                .toException());
+        Runnable expire = () -> future.completeExceptionally(new FailureException(
+                ErrorReason.COMMIT_TIMEOUT,
+                "the partition's leader did not commit the request in time; send it again"));
         try {
             var timeout = timer.schedule(expire, timeoutNanos, TimeUnit.NANOSECONDS);
             var _ = future.whenComplete((_, _) -> timeout.cancel(false));

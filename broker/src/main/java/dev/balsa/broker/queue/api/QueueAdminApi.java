@@ -242,10 +242,10 @@ public final class QueueAdminApi {
                     .sum();
             return unwritten == 0
                     ? CompletableFuture.completedFuture(null)
-                    : Futures.failed(Failure.of(
+                    : Futures.failed(
                             ErrorReason.GROUP_NOT_EMPTY,
                             "the group has " + unwritten + " unwritten dead letters; `balsa queue describe` shows why."
-                                    + " To drop them, unset the group option errors.deadletterqueue.topic.name"));
+                                    + " To drop them, unset the group option errors.deadletterqueue.topic.name");
         });
     }
 

@@ -159,7 +159,7 @@ public final class QueueApi {
         for (AcknowledgeResult result : response.getResultsList()) {
             var reason = ErrorReason.named(result.getError().getReason()).filter(ErrorReason::isRetriable);
             if (reason.isPresent()) {
-                return Futures.failed(Failure.of(reason.get(), result.getError().getMessage()));
+                return Futures.failed(reason.get(), result.getError().getMessage());
             }
         }
         return CompletableFuture.allOf();

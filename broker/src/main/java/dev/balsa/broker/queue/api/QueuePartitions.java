@@ -5,7 +5,6 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -194,9 +193,8 @@ public final class QueuePartitions {
     }
 
     private static void abandon(List<? extends CompletableFuture<?>> calls) {
-        FailureException timeout = Failure.of(
-                        ErrorReason.COMMIT_TIMEOUT, "the partition did not respond in time; see `balsa cluster health`")
-                .toException();
+        FailureException timeout = new FailureException(
+                ErrorReason.COMMIT_TIMEOUT, "the partition did not respond in time; see `balsa cluster health`");
         calls.forEach(call -> call.completeExceptionally(timeout));
     }
 

@@ -1,6 +1,5 @@
 package dev.balsa.broker.queue.api;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.nio.ByteBuffer;
@@ -65,9 +64,8 @@ final class Receipts {
     }
 
     static FailureException malformed() {
-        return Failure.of(
-                        ErrorReason.INVALID_RECEIPT,
-                        "the receipt is malformed, or belongs to another group or cluster; send it unchanged, with the group that received it")
-                .toException();
+        return new FailureException(
+                ErrorReason.INVALID_RECEIPT,
+                "the receipt is malformed, or belongs to another group or cluster; send it unchanged, with the group that received it");
     }
 }

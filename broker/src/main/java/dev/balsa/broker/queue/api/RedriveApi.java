@@ -81,10 +81,9 @@ public final class RedriveApi {
 
     private static String deadLetterTopic(Access access, MetadataImage image, String group) throws FailureException {
         if (!image.queues().hasGroup(group)) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_GROUP,
-                            "group " + TopicName.quoted(group) + " has no queue; list the existing queues")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_GROUP,
+                    "group " + TopicName.quoted(group) + " has no queue; list the existing queues");
         }
         String topic = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         if (topic.isEmpty()) {

@@ -439,10 +439,9 @@ final class ShareFetch {
 
     private void timeOut() {
         stopFetching();
-        FailureException timeout = Failure.of(
-                        ErrorReason.COMMIT_TIMEOUT,
-                        "the partition has not committed the request in time; repeat it, and see `balsa cluster health`")
-                .toException();
+        FailureException timeout = new FailureException(
+                ErrorReason.COMMIT_TIMEOUT,
+                "the partition has not committed the request in time; repeat it, and see `balsa cluster health`");
         calls.values().forEach(call -> call.completeExceptionally(timeout));
     }
 

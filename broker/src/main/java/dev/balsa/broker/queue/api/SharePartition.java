@@ -28,11 +28,10 @@ record SharePartition(String topic, QueueImage queue, PartitionQueues queues) {
         }
         QueueImage queue = image.queues().get(group, partition.topicId());
         if (queue == null) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_GROUP,
-                            "group " + TopicName.quoted(group) + " has no queue on topic " + TopicName.quoted(topic)
-                                    + "; subscribe to it first, or wait a moment")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_GROUP,
+                    "group " + TopicName.quoted(group) + " has no queue on topic " + TopicName.quoted(topic)
+                            + "; subscribe to it first, or wait a moment");
         }
         return new SharePartition(topic, queue, PartitionQueues.of(replica));
     }
@@ -60,10 +59,8 @@ record SharePartition(String topic, QueueImage queue, PartitionQueues queues) {
     static String topicOf(MetadataImage image, ShareFetchApi.Partition partition) throws FailureException {
         TopicImage topic = image.topic(partition.topicId());
         if (topic == null) {
-            throw Failure.of(
-                            ErrorReason.UNKNOWN_TOPIC,
-                            "no topic has the id " + partition.topicId() + "; refresh the metadata")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.UNKNOWN_TOPIC, "no topic has the id " + partition.topicId() + "; refresh the metadata");
         }
         return topic.name();
     }

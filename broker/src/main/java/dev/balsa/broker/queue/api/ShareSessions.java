@@ -69,10 +69,8 @@ public final class ShareSessions {
             return open(key, cached, connection, request);
         }
         if (cached == null) {
-            throw Failure.of(
-                            ErrorReason.FETCH_SESSION_NOT_FOUND,
-                            "the member has no share session; open one with epoch 0")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.FETCH_SESSION_NOT_FOUND, "the member has no share session; open one with epoch 0");
         }
         if (request.epoch() == ShareFetchApi.CLOSE) {
             return remove(key).close();

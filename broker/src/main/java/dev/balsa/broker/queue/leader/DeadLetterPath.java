@@ -2,6 +2,7 @@ package dev.balsa.broker.queue.leader;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.queue.state.RecordOutcome;
 import dev.balsa.broker.queue.state.RecordRange;
@@ -14,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,7 +218,7 @@ final class DeadLetterPath {
         if (pinned != null) {
             charge(
                     pinned.span().batch().sizeBytes() + pinned.span().index().heapBytes(),
-                    CompletableFuture.allOf(pinned.writes().toArray(CompletableFuture<?>[]::new)));
+                    Futures.allDone(pinned.writes()));
             pinned = null;
         }
     }
@@ -237,8 +237,7 @@ final class DeadLetterPath {
     }
 
     private static String messageOf(Throwable thrown) {
-        Throwable cause =
-                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        Throwable cause = Futures.cause(thrown);
         return cause instanceof FailureException failed ? failed.failure().message() : cause.toString();
     }
 

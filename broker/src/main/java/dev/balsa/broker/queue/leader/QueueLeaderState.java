@@ -271,8 +271,7 @@ final class QueueLeaderState {
                 acquisition.batches(),
                 acquisition.attempt(),
                 failure,
-                working.policy().lockMs(),
-                host.leadership().term());
+                working.policy().lockMs());
         boolean hasAcks = !acquirer.request().acks().isEmpty();
         if (!hasAcks && result.acquired().isEmpty()) {
             acquirer.done().complete(result);

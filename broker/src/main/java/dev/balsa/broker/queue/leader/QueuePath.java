@@ -2,6 +2,7 @@ package dev.balsa.broker.queue.leader;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.queue.state.QueuePayload;
@@ -85,7 +86,7 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
                             .map(policy -> leader().describe(policy))
                             .toList()
                     : List.of();
-            var _ = CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
+            var _ = Futures.allDone(parts)
                     .thenRun(() -> done.complete(
                             parts.stream().map(CompletableFuture::resultNow).toList()));
         });

@@ -22,8 +22,7 @@ public record QueueResult(
         List<ByteBuffer> batches,
         Attempt attempt,
         @Nullable Failure acquireFailure,
-        int lockMs,
-        int leaderEpoch) {
+        int lockMs) {
     public enum Attempt {
         /** No record is given up if this delivery fails. */
         NOT_LAST,

@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.replication.store.BatchWriter;
 import dev.balsa.broker.replication.store.SnapshotSource;
 import dev.balsa.broker.replication.store.StateKeys;
@@ -146,9 +146,8 @@ public abstract class CachedState<S, V> extends StoredState<S> {
         /** Only a read that has outlived its leader can fail here. */
         private void requireValid() {
             if (generation.get() != validIn) {
-                throw new CompletionException(
-                        Failure.of(ErrorReason.NO_LEADER, "the coordinator has moved during the read; retry")
-                                .toException());
+                throw new CompletionException(new FailureException(
+                        ErrorReason.NO_LEADER, "the coordinator has moved during the read; retry"));
             }
         }
     }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.security.access;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.net.InetAddress;
@@ -52,6 +51,6 @@ public final class Names {
     }
 
     static FailureException invalid(String message) {
-        return Failure.of(ErrorReason.INVALID_REQUEST, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -30,9 +30,11 @@ import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -118,7 +120,13 @@ class FetchSessionTest implements LeaderLookup {
                 int number = response.partitions().get(i).id().partition();
                 FetchedRecords records = assertDoesNotThrow(response.results().get(i)::orThrow);
                 assertEquals(offsets[number], response.partitions().get(i).offset());
-                assertEquals(List.of(), records.gaps(offsets[number]));
+                long nextOffset = offsets[number];
+                for (ByteBuffer bytesOfBatch : records.batches()) {
+                    RecordBatch batch = assertDoesNotThrow(() -> RecordBatch.of(bytesOfBatch));
+                    assertTrue(batch.baseOffset() <= nextOffset, "no batch is omitted");
+                    nextOffset = batch.nextOffset();
+                }
+                assertEquals(nextOffset, records.nextOffset());
                 if (!records.batches().isEmpty()) {
                     seek(number, records.nextOffset());
                 }

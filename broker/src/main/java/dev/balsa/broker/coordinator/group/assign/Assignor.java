@@ -1,7 +1,6 @@
 package dev.balsa.broker.coordinator.group.assign;
 
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -66,11 +65,10 @@ public enum Assignor {
                 return name;
             }
         }
-        throw Failure.of(
-                        ErrorReason.UNSUPPORTED_ASSIGNOR,
-                        "there is no assignor " + TopicName.quoted(name)
-                                + "; use range, roundrobin, sticky or uniform, or leave it to the server")
-                .toException();
+        throw new FailureException(
+                ErrorReason.UNSUPPORTED_ASSIGNOR,
+                "there is no assignor " + TopicName.quoted(name)
+                        + "; use range, roundrobin, sticky or uniform, or leave it to the server");
     }
 
     /** Returns the assignor that most members prefer, breaking ties by name. Defaults to {@link #RANGE}. */

@@ -168,7 +168,7 @@ final class ClassicDecider {
         requireMember(group, memberId, instanceId);
         long current = group.requireClassic().generation();
         if (generation != current) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.ILLEGAL_GENERATION,
                     "the group is in generation " + current + ", not " + generation
                             + "; drop all partitions and join again");

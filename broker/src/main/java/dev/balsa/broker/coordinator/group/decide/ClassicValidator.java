@@ -103,6 +103,6 @@ final class ClassicValidator {
     }
 
     private static FailureException inconsistent(String message) {
-        return GroupErrors.failure(ErrorReason.INCONSISTENT_GROUP_PROTOCOL, message);
+        return new FailureException(ErrorReason.INCONSISTENT_GROUP_PROTOCOL, message);
     }
 }

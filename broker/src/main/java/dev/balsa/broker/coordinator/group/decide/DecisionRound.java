@@ -121,7 +121,7 @@ public final class DecisionRound {
     /** @param principal is charged for the group, if no other one is */
     public Result add(GroupRequest request, String principal) throws FailureException {
         if (hasStaleMembers) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.THROTTLED, "the coordinator is resetting its groups after a forced recovery; retry");
         }
         quota.checkLoad(state, request.group());

@@ -30,7 +30,7 @@ public final class GroupErrors {
                     : unknownMember(group, memberId);
         }
         if (memberEpoch < member.joinEpoch() || memberEpoch > member.epoch()) {
-            throw failure(
+            throw new FailureException(
                     ErrorReason.FENCED_MEMBER_EPOCH,
                     "epoch " + memberEpoch + " is invalid for this member, which joined in epoch " + member.joinEpoch()
                             + " and is now in epoch " + member.epoch() + "; drop all partitions and join again");
@@ -43,29 +43,29 @@ public final class GroupErrors {
         if (group != null && group.successorOf(memberId) != null) {
             return fencedInstance();
         }
-        return failure(
+        return new FailureException(
                 ErrorReason.UNKNOWN_MEMBER,
                 "the group has no member " + TopicName.quoted(memberId) + "; drop all partitions and join again");
     }
 
     static FailureException fencedInstance() {
-        return failure(
+        return new FailureException(
                 ErrorReason.FENCED_INSTANCE_ID,
                 "another process has joined with this member's instance id; stop, or use another instance id");
     }
 
     public static FailureException rebalancing() {
-        return failure(ErrorReason.REBALANCE_IN_PROGRESS, "the group is rebalancing; join it again");
+        return new FailureException(ErrorReason.REBALANCE_IN_PROGRESS, "the group is rebalancing; join it again");
     }
 
     static FailureException full(Group group) {
-        return failure(
+        return new FailureException(
                 ErrorReason.GROUP_FULL,
                 "the group has " + group.members().size() + " members, the limit set by group.max.size");
     }
 
     static FailureException otherGroupType(Group group) {
-        return failure(
+        return new FailureException(
                 ErrorReason.INCONSISTENT_GROUP_PROTOCOL,
                 "the members of group " + TopicName.quoted(group.name()) + " use "
                         + (group.classic() == null ? "server-side assignment" : "Kafka's classic protocol")
@@ -73,27 +73,27 @@ public final class GroupErrors {
     }
 
     public static FailureException notShareGroup(String group) {
-        return failure(
+        return new FailureException(
                 ErrorReason.INCONSISTENT_GROUP_PROTOCOL,
                 TopicName.quoted(group)
                         + " is a consumer group, not a share group; use another name, or run `balsa group delete`");
     }
 
     public static FailureException notConsumerGroup(ErrorReason reason, String group) {
-        return failure(
+        return new FailureException(
                 reason,
                 TopicName.quoted(group)
                         + " is a share group, not a consumer group; use another name, or manage it with `balsa queue`");
     }
 
     static FailureException unknownGroup(String group) {
-        return failure(
+        return new FailureException(
                 ErrorReason.UNKNOWN_GROUP,
                 "there is no group " + TopicName.quoted(group) + "; a group is created by its first member or commit");
     }
 
     public static FailureException notEmpty(Group group) {
-        return failure(
+        return new FailureException(
                 ErrorReason.GROUP_NOT_EMPTY,
                 "group " + TopicName.quoted(group.name()) + " has "
                         + group.members().size() + " members; stop them first");
@@ -107,10 +107,6 @@ public final class GroupErrors {
     }
 
     static FailureException invalid(String message) {
-        return failure(ErrorReason.INVALID_REQUEST, message);
-    }
-
-    static FailureException failure(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -15,11 +14,10 @@ public final class GroupName {
         int bytes = group.getBytes(StandardCharsets.UTF_8).length;
         boolean isPlain = group.codePoints().noneMatch(Character::isISOControl);
         if (bytes < 1 || bytes > GroupSettings.MAX_NAME_BYTES || !isPlain) {
-            throw Failure.of(
-                            ErrorReason.INVALID_GROUP_ID,
-                            "invalid group name " + TopicName.quoted(group) + "; use 1 to "
-                                    + GroupSettings.MAX_NAME_BYTES + " bytes without control characters")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.INVALID_GROUP_ID,
+                    "invalid group name " + TopicName.quoted(group) + "; use 1 to " + GroupSettings.MAX_NAME_BYTES
+                            + " bytes without control characters");
         }
     }
 }

@@ -93,7 +93,7 @@ final class HeartbeatValidator {
         }
         checkSessionTimeout(settings, sessionMs);
         if (heartbeatMs < 1 || heartbeatMs >= sessionMs) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.INVALID_SESSION_TIMEOUT,
                     "heartbeat.interval.ms is " + heartbeatMs + " and has to be below session.timeout.ms, which is "
                             + sessionMs + "; a third of it is recommended");
@@ -152,7 +152,7 @@ final class HeartbeatValidator {
 
     static void checkSessionTimeout(GroupSettings settings, int sessionMs) throws FailureException {
         if (sessionMs < settings.minSessionTimeoutMs() || sessionMs > settings.maxSessionTimeoutMs()) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.INVALID_SESSION_TIMEOUT,
                     "session.timeout.ms is " + sessionMs + "; this cluster allows " + settings.minSessionTimeoutMs()
                             + " to " + settings.maxSessionTimeoutMs());

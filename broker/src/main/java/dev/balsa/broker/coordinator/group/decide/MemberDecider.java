@@ -54,7 +54,7 @@ final class MemberDecider {
         Member member =
                 GroupErrors.requireMember(group, heartbeat.memberId(), heartbeat.instanceId(), heartbeat.memberEpoch());
         if (member.away() && heartbeat.isIncremental()) {
-            throw GroupErrors.failure(ErrorReason.FENCED_MEMBER_EPOCH, "the member has left; join again");
+            throw new FailureException(ErrorReason.FENCED_MEMBER_EPOCH, "the member has left; join again");
         }
         if (group == null || member.away()) {
             // A delayed heartbeat, sent before the member left.
@@ -99,7 +99,7 @@ final class MemberDecider {
         Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
             if (heartbeat.isIncremental() && !before.away()) {
-                throw GroupErrors.failure(
+                throw new FailureException(
                         ErrorReason.UNRELEASED_INSTANCE_ID,
                         "member " + TopicName.quoted(before.id())
                                 + " has this instance id; close it, wait for its session to expire, or use another instance id");
@@ -144,7 +144,7 @@ final class MemberDecider {
         for (PartitionKey partition : owned) {
             // A reordered heartbeat may still list partitions released in this epoch.
             if (!member.ownedInCurrentEpoch(partition)) {
-                throw GroupErrors.failure(
+                throw new FailureException(
                         ErrorReason.FENCED_MEMBER_EPOCH,
                         "the member claims partition " + partition.partition() + " of topic id " + partition.topicId()
                                 + ", which was not assigned to it; drop all partitions and join again");

@@ -99,7 +99,7 @@ final class OffsetDecider {
             metadataBytes += offset.metadata().length();
         }
         if (metadataBytes > GroupSettings.MAX_METADATA_BYTES_PER_COMMIT) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.OFFSET_METADATA_TOO_LARGE,
                     "the metadata of one commit may have " + GroupSettings.MAX_METADATA_BYTES_PER_COMMIT
                             + " bytes in total; split the commit or shorten the metadata");
@@ -112,7 +112,7 @@ final class OffsetDecider {
             return GroupErrors.requireMember(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
         }
         if (group != null && !group.members().isEmpty()) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.UNKNOWN_MEMBER,
                     "group " + TopicName.quoted(group.name()) + " has "
                             + group.members().size()
@@ -125,7 +125,7 @@ final class OffsetDecider {
         UUID id = offset.topicId();
         TopicCatalog.Topic topic = offset.findTopic(catalog);
         if (topic == null) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.UNKNOWN_TOPIC,
                     "there is no topic " + TopicName.quoted(offset.topic()) + (id == null ? "" : " with id " + id));
         }
@@ -136,7 +136,7 @@ final class OffsetDecider {
             throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
         }
         if (offset.metadata().getBytes(StandardCharsets.UTF_8).length > GroupSettings.MAX_METADATA_BYTES) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.OFFSET_METADATA_TOO_LARGE,
                     "an offset's metadata may have " + GroupSettings.MAX_METADATA_BYTES + " bytes");
         }
@@ -157,12 +157,12 @@ final class OffsetDecider {
         }
         Long since = member.ownedSince(partition);
         if (since == null) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.PARTITION_NOT_OWNED,
                     "this member does not own the partition; it may have been assigned to another member");
         }
         if (commit.memberEpoch() < since) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.STALE_MEMBER_EPOCH,
                     "the partition was assigned to this member in epoch " + since + ", but the commit has epoch "
                             + commit.memberEpoch() + ", which is stale");
@@ -184,7 +184,7 @@ final class OffsetDecider {
         }
         long actual = present == null ? GroupRequest.Commit.Offset.NONE : present.offset();
         if (actual != expected) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.OFFSET_MISMATCH,
                     "the committed offset is " + actual + ", not " + expected
                             + "; fetch the committed offsets and continue from there");
@@ -234,7 +234,7 @@ final class OffsetDecider {
     /** Clients commit only after the restore, so a late duplicate cannot rewind them. */
     static Decision importOffsets(GroupRequest.ImportOffsets request, TopicCatalog catalog) throws FailureException {
         if (!request.offsets().keySet().stream().map(PartitionKey::topicId).allMatch(catalog::isRestoring)) {
-            throw GroupErrors.failure(
+            throw new FailureException(
                     ErrorReason.NO_LEADER, "the group coordinator does not know of the restore; retry shortly");
         }
         return Decision.of(List.of(new OffsetsCommitted(request.group(), request.offsets())));

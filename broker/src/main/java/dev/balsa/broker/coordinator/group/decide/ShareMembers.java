@@ -15,10 +15,10 @@ public final class ShareMembers {
             return;
         }
         throw request instanceof GroupRequest.Heartbeat || request instanceof GroupRequest.ShareLeave
-                ? GroupErrors.failure(
+                ? new FailureException(
                         ErrorReason.GROUP_AUTHORIZATION_FAILED,
                         "the member id belongs to another principal; join with a new member id")
-                : GroupErrors.failure(
+                : new FailureException(
                         ErrorReason.UNKNOWN_MEMBER,
                         "the member belongs to a share group; close its consumer, or wait for its session to expire");
     }

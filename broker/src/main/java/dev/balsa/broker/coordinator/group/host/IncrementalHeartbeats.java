@@ -6,7 +6,6 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.HashMap;
@@ -150,10 +149,9 @@ final class IncrementalHeartbeats {
         boolean neededReport = client.needsReport;
         client.needsReport = epoch < client.inheritedEpoch;
         if (neededReport && !client.needsReport && beat.owned() == null && !held.isEmpty()) {
-            throw Failure.of(
-                            ErrorReason.THROTTLED,
-                            "the coordinator does not know which partitions the member has; send a full heartbeat")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.THROTTLED,
+                    "the coordinator does not know which partitions the member has; send a full heartbeat");
         }
         boolean isReport = epoch == member.epoch() && beat.owned() != null;
         return isReport || held.size() == member.revoking().size()

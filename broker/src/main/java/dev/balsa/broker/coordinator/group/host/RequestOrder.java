@@ -3,7 +3,6 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.HashMap;
@@ -49,8 +48,8 @@ final class RequestOrder {
             return;
         }
         latest.put(sender, new Latest(known.sequence(), known.rejections() + 1));
-        throw Failure.of(ErrorReason.THROTTLED, "a later request of this member has overtaken this one; retry")
-                .toException();
+        throw new FailureException(
+                ErrorReason.THROTTLED, "a later request of this member has overtaken this one; retry");
     }
 
     /** @param state includes the request's decision */

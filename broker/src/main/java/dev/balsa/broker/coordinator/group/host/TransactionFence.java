@@ -3,7 +3,6 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.coverage.RareBranches;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
@@ -35,14 +34,13 @@ final class TransactionFence {
             synchronized (TransactionFence.this) {
                 if (transaction.number() <= highestEnded) {
                     branches.mark(RareBranch.MARKER_OVERTAKES_OFFSETS);
-                    throw Failure.of(
-                                    ErrorReason.TRANSACTION_ABORTED,
-                                    "the transaction ended before its offsets were stored; abort it and start another")
-                            .toException();
+                    throw new FailureException(
+                            ErrorReason.TRANSACTION_ABORTED,
+                            "the transaction ended before its offsets were stored; abort it and start another");
                 }
                 if (openedAtRoleChange != roleChanges) {
-                    throw Failure.of(ErrorReason.NO_LEADER, "the group coordinator changed during the commit; retry")
-                            .toException();
+                    throw new FailureException(
+                            ErrorReason.NO_LEADER, "the group coordinator changed during the commit; retry");
                 }
             }
         }

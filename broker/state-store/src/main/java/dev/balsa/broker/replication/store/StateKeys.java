@@ -34,14 +34,6 @@ public final class StateKeys {
                 .array();
     }
 
-    public static byte[] row(RaftGroupId group, byte table, long id) {
-        return ByteBuffer.allocate(17)
-                .putLong(group.value())
-                .put(table)
-                .putLong(id)
-                .array();
-    }
-
     public static byte[] row(RaftGroupId group, byte table, UUID id) {
         return ByteBuffer.allocate(25)
                 .putLong(group.value())
