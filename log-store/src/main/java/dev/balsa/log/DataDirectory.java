@@ -173,11 +173,11 @@ public final class DataDirectory implements AutoCloseable {
                 cause);
     }
 
-    public Identity identity() {
+    Identity identity() {
         return identity;
     }
 
-    public Path path() {
+    Path path() {
         return path;
     }
 

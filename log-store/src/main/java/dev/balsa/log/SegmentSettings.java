@@ -34,7 +34,7 @@ public record SegmentSettings(
     }
 
     /** Divides the open-file and cache limits equally among the pools. */
-    public SegmentSettings shareOf(int pools) {
+    SegmentSettings shareOf(int pools) {
         return new SegmentSettings(
                 segmentBytes,
                 indexIntervalBytes,

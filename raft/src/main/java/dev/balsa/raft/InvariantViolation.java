@@ -4,7 +4,7 @@ package dev.balsa.raft;
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    public InvariantViolation(String message) {
+    InvariantViolation(String message) {
         super(message);
     }
 }

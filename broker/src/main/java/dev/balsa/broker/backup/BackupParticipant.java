@@ -75,7 +75,7 @@ public final class BackupParticipant implements AutoCloseable {
     }
 
     /** Completes within the request's timeout. */
-    public CompletableFuture<AdvanceCutResponse> advance(AdvanceCutRequest request) {
+    CompletableFuture<AdvanceCutResponse> advance(AdvanceCutRequest request) {
         long deadlineNanos = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(request.getTimeoutMs());
         return thread.start(() -> {
             Cut cut = renew(request.getCutId());
@@ -109,7 +109,7 @@ public final class BackupParticipant implements AutoCloseable {
         });
     }
 
-    public CompletableFuture<UploadCapturesResponse> upload(UploadCapturesRequest request) {
+    CompletableFuture<UploadCapturesResponse> upload(UploadCapturesRequest request) {
         return thread.start(() -> {
             Cut cut = renew(request.getCutId());
             List<CompletableFuture<UploadedCapture>> uploads = request.getCapturesList().stream()

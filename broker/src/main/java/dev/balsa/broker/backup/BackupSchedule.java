@@ -29,7 +29,7 @@ public record BackupSchedule(long intervalMs, int keep, boolean isKeepCommitted)
      *
      * @param backups of one cluster, newest first
      */
-    public List<BackupManifest> expired(List<BackupManifest> backups) {
+    List<BackupManifest> expired(List<BackupManifest> backups) {
         List<BackupManifest> scheduled = backups.stream()
                 .filter(manifest -> intervalMs > 0 && manifest.getBackup().getScheduled())
                 .toList();

@@ -77,7 +77,7 @@ public final class RunningJob {
     }
 
     /** Reads the metadata linearizably. */
-    public CompletableFuture<MetadataImage> read() {
+    CompletableFuture<MetadataImage> read() {
         return thread.adopt(controller.read(clock.nanos() + TIMEOUT_NANOS))
                 .thenCompose(image ->
                         isActiveIn(image) ? CompletableFuture.completedFuture(image) : Futures.failed(ended()));
@@ -152,7 +152,7 @@ public final class RunningJob {
     }
 
     /** Whether the job has made no progress for five minutes. */
-    public synchronized boolean isStalled() {
+    synchronized boolean isStalled() {
         return clock.nanos() - progressedNanos > MAX_STALL.toNanos();
     }
 

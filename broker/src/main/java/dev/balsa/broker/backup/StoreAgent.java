@@ -43,7 +43,7 @@ public record StoreAgent(
     private static final int PAGE_SEGMENTS = 5_000;
     private static final long TIMEOUT_MS = 3_000;
 
-    public CompletableFuture<FindObjectResponse> find(StoredObject object) {
+    CompletableFuture<FindObjectResponse> find(StoredObject object) {
         return onStore(
                 ObjectStorage.Pool.CONTROL,
                 store -> FindObjectResponse.newBuilder()
@@ -52,7 +52,7 @@ public record StoreAgent(
                         .build());
     }
 
-    public CompletableFuture<ListRemoteSegmentsResponse> listSegments(RaftGroupId group, long fromOffset) {
+    CompletableFuture<ListRemoteSegmentsResponse> listSegments(RaftGroupId group, long fromOffset) {
         PartitionReplica replica = replicas.find(group);
         CompletableFuture<Optional<RemoteListing>> listing = replica == null
                 ? CompletableFuture.completedFuture(Optional.empty())
@@ -90,7 +90,7 @@ public record StoreAgent(
     }
 
     /** Returns whether the object has been uploaded. Fails if the replica cannot read the records. */
-    public CompletableFuture<Boolean> repair(RepairObjectRequest request) {
+    CompletableFuture<Boolean> repair(RepairObjectRequest request) {
         var group = new RaftGroupId(request.getGroupId());
         PartitionReplica replica = replicas.find(group);
         PartitionLog log = logs.log(group);
@@ -123,7 +123,7 @@ public record StoreAgent(
     }
 
     /** On the active controller, commits the suspects. Returns those that there is no room for yet. */
-    public CompletableFuture<List<String>> addSuspects(List<String> keys) {
+    CompletableFuture<List<String>> addSuspects(List<String> keys) {
         List<String> rejected = new CopyOnWriteArrayList<>();
         var command = new ControllerCommand.ChangeBackups(
                 image -> image.backups().withScrub(scrub -> ScrubChanges.addSuspects(scrub, keys, rejected)));

@@ -13,7 +13,7 @@ import java.util.UUID;
  */
 public record ControllerVoter(int brokerId, Endpoint endpoint, UUID incarnation) {
     /** @throws IllegalArgumentException if the text is malformed */
-    public static ControllerVoter parse(String text) {
+    static ControllerVoter parse(String text) {
         int at = text.indexOf('@');
         int colon = text.lastIndexOf(':');
         if (at < 1 || colon < at) {

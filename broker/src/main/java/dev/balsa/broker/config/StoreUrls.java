@@ -10,7 +10,7 @@ public final class StoreUrls {
     private StoreUrls() {}
 
     /** @throws IllegalArgumentException unless it is empty or a valid value of {@code object.store.url} */
-    public static String store(String text) {
+    static String store(String text) {
         return check(text, "file:(//)?/[^/?#][^?#]*|s3://[\\w.-]+(/[\\w-][\\w.-]*+)*+/?");
     }
 

@@ -40,7 +40,7 @@ public final class BrokerAccess {
         return authenticator;
     }
 
-    public BrokerApi api() {
+    BrokerApi api() {
         return api;
     }
 
@@ -50,7 +50,7 @@ public final class BrokerAccess {
      *
      * @throws FailureException if the credentials are missing or invalid
      */
-    public RequestContext context(Request request, Duration timeout) throws FailureException {
+    RequestContext context(Request request, Duration timeout) throws FailureException {
         return new HttpCall(
                 HttpLogins.authenticate(authenticator, request, timeout),
                 request,
@@ -62,7 +62,7 @@ public final class BrokerAccess {
      * Returns the status for a failed login or authorization, and adds the challenge that status 401 needs. Empty for
      * other errors.
      */
-    public OptionalInt rejectionStatus(Failure failure, Request request, HttpFields.Mutable responseHeaders) {
+    OptionalInt rejectionStatus(Failure failure, Request request, HttpFields.Mutable responseHeaders) {
         // A browser sends a password only after a challenge, also to a listener that admits anonymous clients.
         boolean mayLogIn = authenticator.accepts(AuthenticationMethod.PASSWORD)
                 && !request.getHeaders().contains(HttpHeader.AUTHORIZATION)

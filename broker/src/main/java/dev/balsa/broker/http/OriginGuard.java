@@ -60,7 +60,7 @@ public record OriginGuard(Set<String> hosts, Set<String> origins) {
      * but {@code Origin} with every POST. A JSON body from another origin also needs a preflight, which only the
      * listed origins are granted.
      */
-    public Optional<String> checkOrigin(Request request) {
+    Optional<String> checkOrigin(Request request) {
         HttpFields headers = request.getHeaders();
         String site = headers.get("Sec-Fetch-Site");
         String origin = headers.get(HttpHeader.ORIGIN);

@@ -65,7 +65,7 @@ public final class HeapBudget {
     }
 
     /** The bytes in use by all rows, each counted with at least its guaranteed part. */
-    public long claimedBytes() {
+    long claimedBytes() {
         return totalBytes - unclaimedBytes.get();
     }
 }

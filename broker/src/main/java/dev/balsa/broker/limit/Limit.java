@@ -104,7 +104,7 @@ public enum Limit {
         return unit;
     }
 
-    public Effect effect() {
+    Effect effect() {
         return effect;
     }
 

@@ -4,7 +4,7 @@ package dev.balsa.broker.metadata;
 public final class MetadataFormatException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    public MetadataFormatException(String message) {
+    MetadataFormatException(String message) {
         super(message);
     }
 }

@@ -92,7 +92,7 @@ public record PartitionImage(
     }
 
     /** Whether this truncation, or one of the same recovery at a lower offset, is recorded. */
-    public boolean hasTruncation(LogTruncation truncation) {
+    boolean hasTruncation(LogTruncation truncation) {
         return truncations.stream()
                 .anyMatch(known -> known.term() == truncation.term() && known.endOffset() <= truncation.endOffset());
     }

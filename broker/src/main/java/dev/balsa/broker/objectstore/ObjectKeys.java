@@ -126,7 +126,7 @@ public record ObjectKeys(String clusterId) {
     }
 
     /** The prefix of the tiered segments of one partition. */
-    public String partition(UUID topicId, int partition) {
+    String partition(UUID topicId, int partition) {
         return topics() + topicId + "/" + partition + "/";
     }
 

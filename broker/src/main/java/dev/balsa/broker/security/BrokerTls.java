@@ -97,7 +97,7 @@ public final class BrokerTls {
     }
 
     /** When the first of this node's certificates expires. */
-    public Instant expiry() {
+    Instant expiry() {
         return contexts.get().expiry();
     }
 

@@ -131,17 +131,17 @@ public final class Broker implements AutoCloseable {
     }
 
     /** The advertised address of the client listener, with the bound port. */
-    public Endpoint clientEndpoint() {
+    Endpoint clientEndpoint() {
         return listeners.clientEndpoint();
     }
 
     /** The advertised address of the peer listener, with the bound port. */
-    public Endpoint peerEndpoint() {
+    Endpoint peerEndpoint() {
         return listeners.peerEndpoint();
     }
 
     /** Whether the broker is registered and has applied the metadata log up to its registration. */
-    public boolean isReady() {
+    boolean isReady() {
         return control.session.isReady();
     }
 

@@ -248,7 +248,7 @@ public final class BrokerSettings {
     }
 
     /** Returns the warnings to log at startup. */
-    public List<String> warnings() {
+    List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         List<Endpoint> endpoints = new ArrayList<>(List.of(listener(), peerListener()));
         httpListener().ifPresent(endpoints::add);

@@ -151,7 +151,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns whether the node has ended because its data directory was decommissioned. */
-    public boolean isDecommissioned() {
+    boolean isDecommissioned() {
         return decommissioned;
     }
 
@@ -190,7 +190,7 @@ public final class Node implements AutoCloseable {
         return fenced;
     }
 
-    public BrokerSecurity security() {
+    BrokerSecurity security() {
         return security;
     }
 

@@ -57,18 +57,19 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
     }
 
     /** Whether the object store has the only copy of some records. */
-    public boolean hasOnlyCopies() {
+    boolean hasOnlyCopies() {
         return localStartOffset > startOffset;
     }
 
     /** Returns the log start offset of a replica whose local records start at this offset. */
-    public long logStartOffset(long firstLocalOffset) {
+    long logStartOffset(long firstLocalOffset) {
         // Only the log start makes a replica delete segments that are not remote.
         return firstLocalOffset > endOffset() ? firstLocalOffset : Math.min(startOffset, firstLocalOffset);
     }
 
     /** Returns the segment with this offset, or null if it is not remote or below {@link #lostOffset}. */
-    public @Nullable RemoteSegment find(long offset) {
+    @Nullable
+    RemoteSegment find(long offset) {
         List<RemoteSegment> rest = from(offset);
         return rest.isEmpty()
                         || offset

@@ -104,7 +104,7 @@ public final class ReplicaTiering implements ReplicaComponent, RemoteRecords {
     }
 
     /** Describes why reads of the object store keep failing. Thread-safe. */
-    public Optional<Failure> failingRead() {
+    Optional<Failure> failingRead() {
         return Optional.ofNullable(reader).flatMap(one -> one.failingRead(logStartOffset));
     }
 

@@ -235,8 +235,7 @@ public final class EntryFrame {
     }
 
     /** Like {@link #verifyPayload}, for a batch from which compaction may have removed all records but one. */
-    public static void verifyCompactedPayload(EntryHeader header, byte[] bytes, int frameAt)
-            throws CorruptEntryException {
+    static void verifyCompactedPayload(EntryHeader header, byte[] bytes, int frameAt) throws CorruptEntryException {
         verifyPayload(header, ByteBuffer.wrap(bytes), frameAt, 1);
     }
 

@@ -314,7 +314,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /** Index of the oldest entry, or the one the first entry will have. */
-    public long firstIndex() {
+    long firstIndex() {
         return view.prefix().previous().index() + 1;
     }
 

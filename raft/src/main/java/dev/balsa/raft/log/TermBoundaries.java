@@ -11,19 +11,19 @@ import java.util.List;
  * <p>Corrupt entries may have {@link EntryId#UNKNOWN_TERM} until they are repaired. The base and the last entry never
  * do.
  */
-public final class TermBoundaries {
+final class TermBoundaries {
     private EntryId base;
     private long[] firstIndexes = new long[4];
     private int[] terms = new int[4];
     private int size;
 
     /** @param base the entry before the first one */
-    public TermBoundaries(EntryId base) {
+    TermBoundaries(EntryId base) {
         this.base = base;
     }
 
     /** Records the term of the next entry, which may be {@link EntryId#UNKNOWN_TERM}. */
-    public void append(long index, int term) {
+    void append(long index, int term) {
         if (size > 0 && term == terms[size - 1]) {
             return;
         }
@@ -53,7 +53,7 @@ public final class TermBoundaries {
      *
      * @param starts the first entry of each term in storage, oldest first
      */
-    public void fillUnknown(List<EntryId> starts) {
+    void fillUnknown(List<EntryId> starts) {
         long[] oldIndexes = firstIndexes.clone();
         int[] oldTerms = Arrays.copyOf(terms, size);
         size = 0;
@@ -84,7 +84,7 @@ public final class TermBoundaries {
      * leaves such a boundary at the end of the log, and keeping it would give the next entry a wrong term start
      * (KAFKA-10706).
      */
-    public void truncateFrom(long index) {
+    void truncateFrom(long index) {
         Check.that(
                 index > base.index(),
                 "cannot truncate from index {}: expected an index after the base {}",
@@ -101,7 +101,7 @@ public final class TermBoundaries {
      * @param newBase an entry of this log
      * @param lastIndex the last index of the log
      */
-    public void startAfter(EntryId newBase, long lastIndex) {
+    void startAfter(EntryId newBase, long lastIndex) {
         Check.that(
                 matches(newBase.index(), newBase.term()),
                 "the new base {} has term {}, expected the log's term {}",
@@ -123,13 +123,13 @@ public final class TermBoundaries {
     }
 
     /** Removes all boundaries and sets a new base. */
-    public void resetTo(EntryId newBase) {
+    void resetTo(EntryId newBase) {
         size = 0;
         base = newBase;
     }
 
     /** Term of the last entry, the base's if there is none. */
-    public int lastTerm() {
+    int lastTerm() {
         return size == 0 ? base.term() : terms[size - 1];
     }
 
@@ -138,19 +138,19 @@ public final class TermBoundaries {
      *
      * @throws dev.balsa.raft.InvariantViolation if the term is unknown
      */
-    public int termAt(long index) {
+    int termAt(long index) {
         int term = termOrUnknown(index);
         Check.that(isKnown(index, term), "the term of the corrupt entry {} is unknown", index);
         return term;
     }
 
     /** Like {@link #termAt}, but returns {@link EntryId#UNKNOWN_TERM} instead of failing. */
-    public int termOrUnknown(long index) {
+    int termOrUnknown(long index) {
         int at = boundaryOf(index);
         return at < 0 ? base.term() : terms[at];
     }
 
-    public boolean isKnown(long index) {
+    boolean isKnown(long index) {
         return isKnown(index, termOrUnknown(index));
     }
 
@@ -159,13 +159,13 @@ public final class TermBoundaries {
     }
 
     /** Whether the entry has this term, or an unknown one. */
-    public boolean matches(long index, int term) {
+    boolean matches(long index, int term) {
         int known = termOrUnknown(index);
         return known == term || !isKnown(index, known);
     }
 
     /** First index of the run of entries that have the same term as the one at {@code index}. */
-    public long firstIndexOfTermAt(long index) {
+    long firstIndexOfTermAt(long index) {
         int at = boundaryOf(index);
         return at < 0 ? base.index() : firstIndexes[at];
     }
@@ -175,7 +175,7 @@ public final class TermBoundaries {
      *
      * @param lastIndex the last index of the log
      */
-    public long lastIndexOfTerm(int term, long lastIndex) {
+    long lastIndexOfTerm(int term, long lastIndex) {
         for (int at = size - 1; at >= 0 && (terms[at] >= term || terms[at] == EntryId.UNKNOWN_TERM); at--) {
             if (terms[at] == term) {
                 return at == size - 1 ? lastIndex : firstIndexes[at + 1] - 1;

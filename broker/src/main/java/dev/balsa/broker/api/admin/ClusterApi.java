@@ -93,7 +93,7 @@ public final class ClusterApi {
     }
 
     /** See {@link HealthChecker#checkCluster}. */
-    public CompletableFuture<ClusterHealth> checkHealth(RequestContext context) {
+    CompletableFuture<ClusterHealth> checkHealth(RequestContext context) {
         return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> health.checkCluster());
     }
 

@@ -76,14 +76,14 @@ public final class ByteBudget {
      * @param account for this budget alone
      * @param large may be shared with other budgets
      */
-    public static ByteBudget forSmallAllocations(HeapAccount account, HeapAccount large) {
+    static ByteBudget forSmallAllocations(HeapAccount account, HeapAccount large) {
         return new ByteBudget(account.maxBytes(), false, account, large);
     }
 
     /**
      * Creates a budget that reserves a sixth for empty shares, so that small allocations cannot starve a large one.
      */
-    public static ByteBudget forLargeAllocations(long maxBytes, HeapAccount account, HeapAccount large) {
+    static ByteBudget forLargeAllocations(long maxBytes, HeapAccount account, HeapAccount large) {
         return new ByteBudget(maxBytes, true, account, large);
     }
 
@@ -119,7 +119,7 @@ public final class ByteBudget {
     }
 
     /** The largest acquisition that does not count as large. */
-    public long maxRegularBytes() {
+    long maxRegularBytes() {
         return Math.clamp(maxBytes / 5 * 2, MIN_LARGE_BYTES, MAX_REGULAR_BYTES);
     }
 

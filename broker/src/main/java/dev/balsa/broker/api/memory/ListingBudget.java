@@ -25,7 +25,7 @@ public final class ListingBudget {
     private final FairShares principals = new FairShares();
     private final Rejections rejections = new Rejections();
 
-    public ListingBudget(HeapAccount account) {
+    ListingBudget(HeapAccount account) {
         this.account = account;
     }
 

@@ -23,7 +23,7 @@ public record TopicCreator(Principal principal, String host, boolean isRestricte
     }
 
     /** Adds the condition that the client may still create the topic when the controller decides. */
-    public ControllerCommand authorized(ControllerCommand.CreateTopic create, InstantSource wallClock) {
+    ControllerCommand authorized(ControllerCommand.CreateTopic create, InstantSource wallClock) {
         var allowed = new ControllerCommand.Conditional(
                 image -> {
                     AccessControl.requireUnexpired(principal, wallClock);

@@ -89,18 +89,18 @@ public record PartitionCapture(
         return new PartitionId(log.descriptor().topic(), log.descriptor().partition());
     }
 
-    public CompactedPrefix prefix() {
+    CompactedPrefix prefix() {
         return pin.prefix().startingAt(startOffset);
     }
 
     /** The first offset that is neither deleted, compacted nor tiered. */
-    public long segmentsOffset() {
+    long segmentsOffset() {
         return Math.max(
                 startOffset, Math.max(pin.prefix().endOffset(), state.remote().endOffset()));
     }
 
     /** Estimates the size of the partition's backup, including what it shares. */
-    public long estimateBytes() {
+    long estimateBytes() {
         return prefix().sizeBytes()
                 + Stream.concat(
                                 state.remote().segments().stream().map(RemoteSegment::extent),

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * follower that catches up: the compacted prefix, the producer state, the snapshot, the entries. Wherever it stops,
  * either another instance or a leader can therefore continue. Not thread-safe.
  */
-public final class ReplicaRestore implements AutoCloseable {
+final class ReplicaRestore implements AutoCloseable {
     private final PartitionLog log;
     private final PartitionStateStore states;
     private final StoredObject description;
@@ -40,7 +40,7 @@ public final class ReplicaRestore implements AutoCloseable {
     private long doneBytes;
     private boolean isComplete;
 
-    public ReplicaRestore(PartitionLog log, PartitionStateStore states, RestoreSource source, List<ReplicaId> voters) {
+    ReplicaRestore(PartitionLog log, PartitionStateStore states, RestoreSource source, List<ReplicaId> voters) {
         this.log = log;
         this.states = states;
         this.description = StoredObjects.reference(source.key(), source.sizeBytes(), source.checksum());
@@ -50,21 +50,21 @@ public final class ReplicaRestore implements AutoCloseable {
     }
 
     /** Whether {@link #accept} has returned the last write. */
-    public boolean isComplete() {
+    boolean isComplete() {
         return isComplete;
     }
 
     /** The size of the chunks; 0 until the description has been read. */
-    public long totalBytes() {
+    long totalBytes() {
         return totalBytes;
     }
 
-    public long doneBytes() {
+    long doneBytes() {
         return doneBytes;
     }
 
     /** The object that {@link #accept} needs next. */
-    public StoredObject nextObject() {
+    StoredObject nextObject() {
         if (restored == null) {
             return description;
         }
@@ -79,7 +79,8 @@ public final class ReplicaRestore implements AutoCloseable {
      * @return a write of committed entries that the caller must append to the log, or null
      * @throws IOException after which the caller may continue with {@link #nextObject}
      */
-    public @Nullable Persist accept(byte[] content) throws IOException {
+    @Nullable
+    Persist accept(byte[] content) throws IOException {
         try {
             return process(content);
         } catch (IOException | RuntimeException e) {

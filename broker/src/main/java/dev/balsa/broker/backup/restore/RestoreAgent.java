@@ -82,8 +82,7 @@ public record RestoreAgent(
         return CompletableFuture.completedFuture(response.build());
     }
 
-    public CompletableFuture<ImportRowsResponse> importRows(
-            RaftGroupId coordinator, CoordinatorRows rows, long timeoutNanos) {
+    CompletableFuture<ImportRowsResponse> importRows(RaftGroupId coordinator, CoordinatorRows rows, long timeoutNanos) {
         long deadlineNanos = clock.nanos() + timeoutNanos;
         GroupCoordinator ofGroups = groups.find(coordinator);
         TransactionCoordinator ofIds = transactions.find(coordinator);

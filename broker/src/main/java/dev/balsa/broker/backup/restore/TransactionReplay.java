@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Continues the transactions of a backup through the entries that follow its cut. Not thread-safe. */
-public final class TransactionReplay {
+final class TransactionReplay {
     /** Ended transactions are remembered only to ignore a delayed duplicate of their marker. */
     private static final int MAX_PRODUCERS = 100_000;
 
@@ -50,7 +50,7 @@ public final class TransactionReplay {
      * @param saved the aborted transactions of the backup, which include those that were open
      * @param open the state of those
      */
-    public TransactionReplay(List<AbortedChunk> saved, List<TransactionState> open) {
+    TransactionReplay(List<AbortedChunk> saved, List<TransactionState> open) {
         open.forEach(state -> producers.put(state.producerId(), state));
         saved.forEach(chunk -> chunk.forEach(range -> {
             OpenTransaction transaction = state(range.producerId()).open();
@@ -61,7 +61,7 @@ public final class TransactionReplay {
     }
 
     /** Events must come in the order of the log. */
-    public void apply(Event event) {
+    void apply(Event event) {
         TransactionState before = state(event.producerId());
         TransactionMarker marker = event.marker();
         TransactionState after = marker == null
@@ -76,18 +76,18 @@ public final class TransactionReplay {
         }
     }
 
-    public boolean hasOpen() {
+    boolean hasOpen() {
         return producers.values().stream().anyMatch(state -> state.open() != null);
     }
 
     /** Aborts the open transactions, at an offset after which their markers may be missing. */
-    public void abortOpen(long endOffset) {
+    void abortOpen(long endOffset) {
         producers.values().forEach(state -> abort(state, endOffset));
         producers.clear();
     }
 
     /** Returns all aborted transactions. */
-    public List<AbortedChunk> aborted() {
+    List<AbortedChunk> aborted() {
         long[] stableOffsets = new long[aborted.size()];
         long laterOffset = Long.MAX_VALUE;
         for (int i = aborted.size() - 1; i >= 0; i--) {

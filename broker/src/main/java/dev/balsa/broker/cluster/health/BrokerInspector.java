@@ -95,7 +95,7 @@ public final class BrokerInspector {
      * @param topic restricts the report to the replicas of one topic; empty selects all
      * @return the report; stays incomplete while an event loop is blocked, and fails if a loop takes over three seconds
      */
-    public CompletableFuture<BrokerReport> inspect(String topic) {
+    CompletableFuture<BrokerReport> inspect(String topic) {
         return new Inspection(topic).sample();
     }
 

@@ -34,7 +34,7 @@ public record Problem(Severity severity, String kind, int brokerId, String messa
         return new Problem(Severity.WARNING, kind, brokerId, message);
     }
 
-    public boolean isWarning() {
+    boolean isWarning() {
         return severity == Severity.WARNING;
     }
 

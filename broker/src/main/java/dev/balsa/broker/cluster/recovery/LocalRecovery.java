@@ -62,7 +62,7 @@ public final class LocalRecovery {
         this.wallClock = wallClock;
     }
 
-    public CompletableFuture<BrokerInspection> inspect() {
+    CompletableFuture<BrokerInspection> inspect() {
         // In this order, so that the reported logs are no older than the reported fence.
         return fenced().thenCompose(fenced -> host.inspect()
                 .thenCompose(this::survivors)
@@ -71,14 +71,14 @@ public final class LocalRecovery {
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */
-    public CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories) {
+    CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories) {
         return checkRecipient(recipient)
                 .thenCompose(_ -> fence.extend(directories))
                 .thenRun(() -> LOG.warn("Cluster recovery fenced the data directories {}", directories));
     }
 
     /** Completes once the states are durable. Fails if this broker is not the recipient. */
-    public CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> steps) {
+    CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> steps) {
         return checkRecipient(recipient)
                 .thenCompose(_ -> CompletableFuture.allOf(
                         steps.stream().map(this::truncateState).toArray(CompletableFuture<?>[]::new)));

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs each health change of one data directory once. Call {@link #poll} from one thread; the getter is thread-safe.
  */
-public final class DirectoryMonitor {
+final class DirectoryMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryMonitor.class);
     private static final long CORRUPTION_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -29,19 +29,19 @@ public final class DirectoryMonitor {
     private long loggedScrubPasses;
     private volatile List<CorruptRange> corruptRanges = List.of();
 
-    public DirectoryMonitor(LogDirectory store, MonotonicClock clock) {
+    DirectoryMonitor(LogDirectory store, MonotonicClock clock) {
         this.store = store;
         this.clock = clock;
         this.nextCheckNanos = clock.nanos();
     }
 
     /** Returns the corrupt ranges as of the last poll. */
-    public List<CorruptRange> corruptRanges() {
+    List<CorruptRange> corruptRanges() {
         return corruptRanges;
     }
 
     /** Cheap enough to call on every tick. */
-    public void poll() {
+    void poll() {
         checkFreeSpace();
         long nowNanos = clock.nanos();
         if (nowNanos - nextCheckNanos >= 0) {

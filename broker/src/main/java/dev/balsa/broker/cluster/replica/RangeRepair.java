@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Overwrites corrupt log ranges with entries from other replicas, one range at a time on a worker thread. A range that
  * no peer can supply stays unavailable and is retried indefinitely.
  */
-public final class RangeRepair {
+final class RangeRepair {
     private static final Logger LOG = LoggerFactory.getLogger(RangeRepair.class);
     private static final long RETRY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -46,7 +46,7 @@ public final class RangeRepair {
     private final Map<RaftGroupId, Long> lastWarningNanos = new HashMap<>();
 
     /** @param peers ids of the other brokers that may have a Raft group's log */
-    public RangeRepair(
+    RangeRepair(
             LogDirectories store,
             Function<RaftGroupId, List<Integer>> peers,
             RepairPeers entries,
@@ -61,12 +61,12 @@ public final class RangeRepair {
     }
 
     /** Returns the number of ranges repaired since startup. Thread-safe. */
-    public long repaired() {
+    long repaired() {
         return repaired.get();
     }
 
     /** Starts a repair pass if one is needed and none is running. Call it periodically, from one thread. */
-    public void poll(List<CorruptRange> corruptRanges) {
+    void poll(List<CorruptRange> corruptRanges) {
         if (!corruptRanges.isEmpty() && clock.nanos() - nextNanos >= 0 && running.compareAndSet(false, true)) {
             CompletableFuture<?> pass = CompletableFuture.completedFuture(null);
             for (PartitionLog log : store.corruptLogs()) {

@@ -24,7 +24,8 @@ public record TransactionsState(CachedTable<TransactionalId> ids) {
     };
     static final TransactionsState EMPTY = new TransactionsState(CachedTable.empty(WEIGHER));
 
-    public @Nullable TransactionalId find(String name) {
+    @Nullable
+    TransactionalId find(String name) {
         return ids.get(name);
     }
 

@@ -37,7 +37,7 @@ public final class NodeMetrics {
     }
 
     /** Returns Balsa's own metrics. Takes time linear in the number of partitions and committed offsets. */
-    public Samples collect() {
+    Samples collect() {
         Samples samples = new Samples();
         String version = NodeMetrics.class.getPackage().getImplementationVersion();
         samples.add(Metric.BUILD, 1, Objects.requireNonNullElse(version, "development"));

@@ -54,7 +54,7 @@ public final class AbortedChunk {
     }
 
     /** The end offset of the first range, which identifies the chunk within its partition. */
-    public long key() {
+    long key() {
         return field(KEY);
     }
 
@@ -101,12 +101,12 @@ public final class AbortedChunk {
         return saved.table(TAG).map(row -> decode(row.value())).toList();
     }
 
-    public byte[] encode() {
+    byte[] encode() {
         return bytes.clone();
     }
 
     /** @throws IllegalArgumentException if the bytes are malformed */
-    public static AbortedChunk decode(byte[] bytes) {
+    static AbortedChunk decode(byte[] bytes) {
         if (bytes.length <= HEADER_BYTES || bytes[0] != FORMAT_VERSION) {
             throw new IllegalArgumentException("malformed aborted transactions: " + bytes.length + " bytes");
         }

@@ -46,7 +46,7 @@ public final class PartitionStateSaver {
     }
 
     /** Suspends saves until {@link #onSnapshotInstalled}, since they would land on the snapshot's rows. Thread-safe. */
-    public void onInstallStarted() {
+    void onInstallStarted() {
         isInstalling = true;
     }
 

@@ -45,7 +45,7 @@ public final class ProducerBudget {
         return Math.min(residentBytes.get(), cacheBytes);
     }
 
-    public boolean isOverCache() {
+    boolean isOverCache() {
         return residentBytes.get() > cacheBytes;
     }
 
@@ -71,7 +71,7 @@ public final class ProducerBudget {
                                 .withRetryAfterMs(RETRY_MS));
     }
 
-    public long rows() {
+    long rows() {
         return rows.get();
     }
 

@@ -65,7 +65,7 @@ public record ProducerState(long producerId, int epoch, List<WrittenBatch> batch
     }
 
     /** @throws IllegalArgumentException if the bytes are malformed */
-    public static ProducerState decode(byte[] bytes) {
+    static ProducerState decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < 14 || in.get() != FORMAT_VERSION) {
             throw new IllegalArgumentException("malformed producer state: " + bytes.length + " bytes");

@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /** The identity that a broker presents in the peer handshake. */
 public record PeerIdentity(String clusterId, int brokerId, UUID incarnation) {
-    public ReplicaId replica() {
+    ReplicaId replica() {
         return new ReplicaId(brokerId, incarnation);
     }
 }

@@ -19,7 +19,7 @@ public record ProtocolVersions(int min, int max) {
     }
 
     /** Returns {@code OK} if these versions of a peer overlap with this broker's, and otherwise the error. */
-    public Status check() {
+    Status check() {
         return SUPPORTED.negotiate(this).isPresent()
                 ? Status.OK
                 : Status.FAILED_PRECONDITION.withDescription("one broker supports peer protocol versions " + this

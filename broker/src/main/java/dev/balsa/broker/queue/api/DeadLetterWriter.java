@@ -171,7 +171,7 @@ public final class DeadLetterWriter implements DeadLetterSink {
      *
      * @param allowanceBytes the size of the added headers, which do not count toward {@code max.message.bytes}
      */
-    public CompletableFuture<Void> append(Origin origin, PartitionId target, ByteBuffer batch, int allowanceBytes) {
+    CompletableFuture<Void> append(Origin origin, PartitionId target, ByteBuffer batch, int allowanceBytes) {
         CompletableFuture<Void> committed = new CompletableFuture<>();
         long deadlineNanos = shared.clock().nanos() + TIMEOUT_NANOS;
         executor.execute(() -> {

@@ -80,7 +80,7 @@ public final class QueueResolver {
     }
 
     /** Returns empty only if the controller confirms that there is no such queue. Fails like {@link #catchUp}. */
-    public CompletableFuture<Optional<QueueImage>> find(long queueId) {
+    CompletableFuture<Optional<QueueImage>> find(long queueId) {
         QueueImage known = metadata.image().queues().get(queueId);
         return known == null
                 ? catchUp()
@@ -89,7 +89,7 @@ public final class QueueResolver {
     }
 
     /** Returns local metadata with every change acknowledged before this call, or fails with {@code NO_LEADER}. */
-    public CompletableFuture<MetadataImage> catchUp() {
+    CompletableFuture<MetadataImage> catchUp() {
         return barrier.await()
                 .thenCompose(isCurrent -> isCurrent
                         ? CompletableFuture.completedFuture(metadata.image())

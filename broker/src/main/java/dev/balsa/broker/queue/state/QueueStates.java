@@ -76,7 +76,7 @@ public final class QueueStates {
         return heapBytes;
     }
 
-    public boolean hasChanges() {
+    boolean hasChanges() {
         return !changed.isEmpty();
     }
 
@@ -88,7 +88,7 @@ public final class QueueStates {
     }
 
     /** Encodes each queue as a row, by queue id. */
-    public SortedMap<Long, byte[]> capture() {
+    SortedMap<Long, byte[]> capture() {
         return encode(queues.keySet());
     }
 

@@ -22,7 +22,7 @@ public record Leadership(int term, int brokerId, List<Integer> outOfSync, Campai
         this(term, brokerId, List.of(), CampaignReason.UNKNOWN);
     }
 
-    public boolean isKnown() {
+    boolean isKnown() {
         return brokerId != UNKNOWN;
     }
 }

@@ -150,7 +150,7 @@ public final class CachedTable<V> {
     /**
      * Returns the next page of names, which is empty only at the end. Some may have been removed. Not for event loops.
      */
-    public List<String> namesAfter(String name) {
+    List<String> namesAfter(String name) {
         SortedSet<String> names = new TreeSet<>(NAME_ORDER);
         for (String next = slots.higherKey(name);
                 next != null && names.size() < PAGE_SIZE;

@@ -49,7 +49,7 @@ public final class SnapshotFiles {
     }
 
     /** The location of the group's file, whether or not it exists. */
-    public Path path(RaftGroupId group) {
+    Path path(RaftGroupId group) {
         return directory.resolve(group.value() + ".snapshot");
     }
 

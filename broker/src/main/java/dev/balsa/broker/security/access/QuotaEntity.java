@@ -56,7 +56,7 @@ public record QuotaEntity(
     }
 
     /** @throws FailureException {@code INVALID_REQUEST} */
-    public void validate() throws FailureException {
+    void validate() throws FailureException {
         if ((ip == null) == (user == null && clientId == null)) {
             throw Names.invalid("a quota must name a user, a client id, both of them, or only an IP address");
         }

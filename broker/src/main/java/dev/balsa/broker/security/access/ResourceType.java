@@ -23,7 +23,7 @@ public enum ResourceType {
     }
 
     /** The operations that an ACL on this type can name. */
-    public Set<AclOperation> operations() {
+    Set<AclOperation> operations() {
         return switch (this) {
             case TOPIC -> EnumSet.complementOf(EnumSet.of(AclOperation.IDEMPOTENT_WRITE, AclOperation.CLUSTER_ACTION));
             case GROUP ->

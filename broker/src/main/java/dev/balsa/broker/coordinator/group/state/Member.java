@@ -44,7 +44,7 @@ public record Member(
         released = Collections.unmodifiableSortedSet(new TreeSet<>(released));
     }
 
-    public static Member joining(MemberProfile profile, long epoch) {
+    static Member joining(MemberProfile profile, long epoch) {
         return new Member(
                 profile,
                 List.of(),
