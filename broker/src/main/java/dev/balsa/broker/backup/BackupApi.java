@@ -149,8 +149,7 @@ public final class BackupApi {
     /** The id becomes part of a key, and so of a path. */
     private static void checkBackupId(String backupId) throws FailureException {
         if (!BACKUP_ID.matcher(backupId).matches()) {
-            throw Failures.invalid(TopicName.quoted(backupId) + " is not a backup id; see `balsa backup list`")
-                    .toException();
+            throw FailureException.invalid(TopicName.quoted(backupId) + " is not a backup id; see `balsa backup list`");
         }
     }
 
@@ -159,9 +158,8 @@ public final class BackupApi {
         try {
             var _ = StoreUrls.source(url);
         } catch (IllegalArgumentException e) {
-            throw Failures.invalid("the store to read from is invalid: " + e.getMessage()
-                            + "; use file:/PATH or s3://BUCKET/PREFIX")
-                    .toException();
+            throw FailureException.invalid(
+                    "the store to read from is invalid: " + e.getMessage() + "; use file:/PATH or s3://BUCKET/PREFIX");
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
@@ -53,9 +52,8 @@ final class BackupChanges {
             throw new FailureException(ErrorReason.OBJECT_STORE_NOT_CONFIGURED, DynamicOptions.FROZEN_MESSAGE);
         }
         if (state.backups().size() >= BackupState.MAX_BACKUPS) {
-            throw Failures.invalid("the cluster has " + BackupState.MAX_BACKUPS
-                            + " backups, which is the limit; delete some with `balsa backup delete`")
-                    .toException();
+            throw FailureException.invalid("the cluster has " + BackupState.MAX_BACKUPS
+                    + " backups, which is the limit; delete some with `balsa backup delete`");
         }
         return state.started(StoredBackupJob.newBuilder()
                 .setJob(job)

@@ -1,6 +1,5 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
@@ -49,8 +48,7 @@ final class VerificationPage {
     VerificationPage(String token, MonotonicClock clock) throws FailureException {
         Matcher fields = TOKEN.matcher(token.isEmpty() ? "0-0-0-0-0-0" : token);
         if (!fields.matches()) {
-            throw Failures.invalid("page_token is invalid; pass the previous next_page_token, or none")
-                    .toException();
+            throw FailureException.invalid("page_token is invalid; pass the previous next_page_token, or none");
         }
         this.clock = clock;
         section = Integer.parseInt(fields.group(1));

@@ -238,8 +238,7 @@ final class CommandEvaluator {
             partitions = assignments.size();
             factor = assignments.getFirst().size();
         } else {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
+            throw FailureException.invalid(
                     "a replica assignment implies the number of partitions and the replication factor; omit both");
         }
         checkPartitionCount(settings, image, partitions, partitions);

@@ -221,8 +221,7 @@ final class ConfigControl {
             }
         } else if (!scope.equals(ConfigScope.CLUSTER)
                 && image.brokers().keySet().stream().map(ConfigScope::broker).noneMatch(scope::equals)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
+            throw FailureException.invalid(
                     "there is no broker " + TopicName.quoted(scope.name()) + "; see `balsa cluster status`");
         }
     }

@@ -142,10 +142,8 @@ final class MembershipControl {
         }
         requireBroker(id);
         if (controllers.contains(id)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "broker " + id + " is a controller; first run `balsa controller remove " + id
-                            + "`, after adding another one with `balsa controller add`");
+            throw FailureException.invalid("broker " + id + " is a controller; first run `balsa controller remove " + id
+                    + "`, after adding another one with `balsa controller add`");
         }
         List<Integer> hosts =
                 MovePlanner.hosts(image).stream().filter(host -> host != id).toList();
@@ -182,14 +180,11 @@ final class MembershipControl {
         }
         requireBroker(id);
         if (goals.isDecommissioning(id)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "broker " + id + " is being decommissioned; choose another, or run `balsa broker undrain " + id
-                            + "`");
+            throw FailureException.invalid("broker " + id
+                    + " is being decommissioned; choose another, or run `balsa broker undrain " + id + "`");
         }
         if (controllers.size() >= MAX_CONTROLLERS) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
+            throw FailureException.invalid(
                     "a cluster has at most " + MAX_CONTROLLERS + " controllers; remove one first");
         }
         if (!survey.alive().contains(id)) {
@@ -295,10 +290,8 @@ final class MembershipControl {
             throws FailureException {
         long bytesPerSecond = throttle.orElse(changed.throttleBytesPerSecond());
         if (bytesPerSecond != 0 && bytesPerSecond < MIN_THROTTLE) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "the throttle is " + bytesPerSecond + " bytes per second; use at least " + MIN_THROTTLE
-                            + ", or 0 for no limit");
+            throw FailureException.invalid("the throttle is " + bytesPerSecond + " bytes per second; use at least "
+                    + MIN_THROTTLE + ", or 0 for no limit");
         }
         return changed.withThrottle(bytesPerSecond);
     }

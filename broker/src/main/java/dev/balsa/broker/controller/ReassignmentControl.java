@@ -137,8 +137,7 @@ final class ReassignmentControl {
                                 : "broker " + id + " is a controller only and holds no partitions");
             }
             if (!partition.brokers().contains(id) && image.membership().isDecommissioning(id)) {
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST,
+                throw FailureException.invalid(
                         "broker " + id + " is being decommissioned and takes no replicas; choose another");
             }
             if (!partition.brokers().contains(id) && !live.isAlive(id) && !allowsDown) {

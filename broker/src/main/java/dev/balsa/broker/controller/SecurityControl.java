@@ -111,8 +111,8 @@ final class SecurityControl {
                 .map(SecurityControl::remove)
                 .toList();
         if (removals.size() > MAX_CHANGES) {
-            throw invalid("the filters match " + removals.size() + " ACLs, and one request deletes at most "
-                    + MAX_CHANGES + "; narrow them");
+            throw FailureException.invalid("the filters match " + removals.size()
+                    + " ACLs, and one request deletes at most " + MAX_CHANGES + "; narrow them");
         }
         return removals;
     }
@@ -164,7 +164,7 @@ final class SecurityControl {
 
     private static void checkCount(String kind, int count) throws FailureException {
         if (count < 1 || count > MAX_CHANGES) {
-            throw invalid("a request must have 1 to " + MAX_CHANGES + " " + kind + ", not " + count);
+            throw FailureException.invalid("a request must have 1 to " + MAX_CHANGES + " " + kind + ", not " + count);
         }
     }
 
@@ -181,9 +181,5 @@ final class SecurityControl {
 
     private static MetadataRecord remove(SecurityEntry entry) {
         return MetadataRecords.securityChanged(entry, true);
-    }
-
-    private static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -18,6 +18,11 @@ public class FailureException extends Exception {
         this(Failure.of(reason, message));
     }
 
+    /** Rejects a request with {@link ErrorReason#INVALID_REQUEST}. */
+    public static FailureException invalid(String message) {
+        return new FailureException(ErrorReason.INVALID_REQUEST, message);
+    }
+
     public Failure failure() {
         return failure;
     }

@@ -12,7 +12,6 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.peer.PeerCalls;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
@@ -197,8 +196,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER, FETCH_CONSISTENCY_FOLLOWER -> false;
             case FETCH_CONSISTENCY_LINEARIZABLE -> true;
             case UNRECOGNIZED ->
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "unknown consistency level; use LEADER, LINEARIZABLE or FOLLOWER");
+                throw FailureException.invalid("unknown consistency level; use LEADER, LINEARIZABLE or FOLLOWER");
         };
         List<FetchApi.Partition> partitions = new ArrayList<>(request.getPartitionsCount());
         for (FetchPartition partition : request.getPartitionsList()) {
@@ -240,8 +238,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case ISOLATION_LEVEL_UNSPECIFIED, ISOLATION_LEVEL_READ_UNCOMMITTED -> Isolation.READ_UNCOMMITTED;
             case ISOLATION_LEVEL_READ_COMMITTED -> Isolation.READ_COMMITTED;
             case UNRECOGNIZED ->
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED");
+                throw FailureException.invalid("unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED");
         };
     }
 
@@ -249,9 +246,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return switch (format) {
             case RECORD_FORMAT_UNSPECIFIED, RECORD_FORMAT_RECORDS -> false;
             case RECORD_FORMAT_ENCODED -> true;
-            case UNRECOGNIZED ->
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "unknown record format; use RECORDS or ENCODED");
+            case UNRECOGNIZED -> throw FailureException.invalid("unknown record format; use RECORDS or ENCODED");
         };
     }
 

@@ -13,7 +13,6 @@ import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
@@ -115,8 +114,7 @@ final class GroupMessages {
         }
         // UUID.fromString also accepts short groups and signs.
         if (!UUID_TEXT.matcher(text).matches()) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
+            throw FailureException.invalid(
                     TopicName.quoted(text) + " is not a topic id; use the id from the metadata, or omit it");
         }
         return UUID.fromString(text);

@@ -5,7 +5,6 @@ import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_UNSPECIFIED;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.KeyPartitioner;
 import dev.balsa.broker.api.produce.ProduceApi;
@@ -19,7 +18,6 @@ import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.peer.PeerCalls;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.IndexedWriteResult;
@@ -169,9 +167,8 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 }
                 List<PartitionWrite> writes = request.getWritesList();
                 if (partitioner().needsSplit(call, writes)) {
-                    throw Failures.invalid(
-                                    "ProduceStream does not partition by key; name the partition in the target, or use Produce")
-                            .toException();
+                    throw FailureException.invalid(
+                            "ProduceStream does not partition by key; name the partition in the target, or use Produce");
                 }
                 AckLevel acks = request.getAcks();
                 String transactionalId = request.getTransactionalId();
@@ -225,8 +222,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
             boolean mayResume)
             throws FailureException {
         if (level == AckLevel.UNRECOGNIZED) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM");
+            throw FailureException.invalid("unknown acknowledgement level; use NONE, LEADER or QUORUM");
         }
         boolean isTransactional = !transactionalId.isEmpty();
         List<ProduceApi.Write> writes = new ArrayList<>(messages.size());

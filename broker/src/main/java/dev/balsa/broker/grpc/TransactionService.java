@@ -8,7 +8,6 @@ import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionMessages;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.AbortTransactionResponse;
 import dev.balsa.proto.v1.DescribeTransactionRequest;
@@ -107,8 +106,7 @@ final class TransactionService implements BindableService {
             case TRANSACTION_OUTCOME_COMMIT -> true;
             case TRANSACTION_OUTCOME_ABORT -> false;
             case TRANSACTION_OUTCOME_UNSPECIFIED, UNRECOGNIZED ->
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "the request has no outcome; set it to COMMIT or ABORT");
+                throw FailureException.invalid("the request has no outcome; set it to COMMIT or ABORT");
         };
     }
 

@@ -14,7 +14,6 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommittedWrite;
 import dev.balsa.proto.v1.PartitionWrite;
@@ -66,10 +65,10 @@ final class WriteTransactionCall implements TransactionWrite.Content {
     /** @throws FailureException {@code INVALID_REQUEST} */
     static void validate(WriteTransactionRequest request) throws FailureException {
         if (request.getWritesCount() == 0 && !request.hasOffsets()) {
-            throw invalid("the request has neither writes nor offsets; add at least one");
+            throw FailureException.invalid("the request has neither writes nor offsets; add at least one");
         }
         if (request.hasOffsets() && request.getOffsets().getOffsetsCount() == 0) {
-            throw invalid("offsets is set and lists no offset; add one, or omit the field");
+            throw FailureException.invalid("offsets is set and lists no offset; add one, or omit the field");
         }
         for (PartitionWrite write : request.getWritesList()) {
             if (write.getRecords().getRecordsCount() == 0
@@ -78,7 +77,7 @@ final class WriteTransactionCall implements TransactionWrite.Content {
                     || write.hasExpectedEndOffset()
                     || !write.getTopicId().isEmpty()
                     || write.getLeaderEpoch() != 0) {
-                throw invalid(
+                throw FailureException.invalid(
                         "a write of WriteTransaction needs a target and at least one record; omit its other fields");
             }
         }
@@ -200,9 +199,5 @@ final class WriteTransactionCall implements TransactionWrite.Content {
             }
         }
         return response.build();
-    }
-
-    private static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -8,7 +8,6 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.ResourceType;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
@@ -167,8 +166,7 @@ public final class AclHandlers {
     private static Acl acl(AclCreation creation) throws FailureException {
         if (creation.resourceType() == org.apache.kafka.common.resource.ResourceType.CLUSTER.code()
                 && !creation.resourceName().equals(Resource.CLUSTER_NAME)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST, "the cluster has one name; use " + Resource.CLUSTER_NAME);
+            throw FailureException.invalid("the cluster has one name; use " + Resource.CLUSTER_NAME);
         }
         return new Acl(
                 creation.principal(),
@@ -188,9 +186,7 @@ public final class AclHandlers {
         try {
             return Enum.valueOf(type, kafka.name());
         } catch (IllegalArgumentException e) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    kafka + " is not supported in an ACL; use one of " + EnumSet.allOf(type));
+            throw FailureException.invalid(kafka + " is not supported in an ACL; use one of " + EnumSet.allOf(type));
         }
     }
 }

@@ -7,7 +7,6 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.ResourceType;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;
@@ -34,8 +33,7 @@ final class AclMessages {
             ResourceType type = given.type();
             AclOperation operation = given.operation();
             if (type == null || operation == null) {
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "an ACL needs resource_type and operation; set both");
+                throw FailureException.invalid("an ACL needs resource_type and operation; set both");
             }
             acls.add(new Acl(
                     message.getPrincipal(),
@@ -90,10 +88,8 @@ final class AclMessages {
     private static <E extends Enum<E>> @Nullable E constant(Class<E> type, String prefix, Enum<?> wire)
             throws FailureException {
         if (!wire.name().startsWith(prefix)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "an ACL has an unknown " + wire.getDeclaringClass().getSimpleName()
-                            + "; use a value from security.proto");
+            throw FailureException.invalid("an ACL has an unknown "
+                    + wire.getDeclaringClass().getSimpleName() + "; use a value from security.proto");
         }
         String name = wire.name().substring(prefix.length());
         return name.equals("UNSPECIFIED") ? null : Enum.valueOf(type, name);

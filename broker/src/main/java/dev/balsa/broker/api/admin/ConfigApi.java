@@ -210,8 +210,8 @@ public final class ConfigApi {
         String name = change.name();
         if (scope.type() == ConfigScope.Type.BROKER) {
             if (catalog.broker().containsKey(name) && !catalog.dynamic().containsKey(name)) {
-                throw Failures.invalid(name + " cannot be changed at run time; " + OptionCatalog.remedyFor(name))
-                        .toException();
+                throw FailureException.invalid(
+                        name + " cannot be changed at run time; " + OptionCatalog.remedyFor(name));
             }
             ConfigKey<?> option = catalog.dynamic().get(name);
             if (option != null
@@ -219,8 +219,7 @@ public final class ConfigApi {
                     && (name.startsWith(GroupOptions.BROKER_PREFIX)
                             || catalog.names(Trait.GUARDS_BACKUPS).contains(name))
                     && !scope.equals(ConfigScope.CLUSTER)) {
-                throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
-                        .toException();
+                throw FailureException.invalid(name + " cannot differ between brokers; set it for all brokers");
             }
         }
         ConfigKey<?> session = GroupOptions.SESSION_TIMEOUT_MS;
@@ -275,9 +274,8 @@ public final class ConfigApi {
 
     private void requireSelf(String name) throws FailureException {
         if (!name.equals(Integer.toString(brokerId))) {
-            throw Failures.invalid("this is broker " + brokerId + ", not " + TopicName.quoted(name)
-                            + "; check the id, and send the request to that broker")
-                    .toException();
+            throw FailureException.invalid("this is broker " + brokerId + ", not " + TopicName.quoted(name)
+                    + "; check the id, and send the request to that broker");
         }
     }
 
@@ -295,8 +293,8 @@ public final class ConfigApi {
             case CONFIG_RESOURCE_TYPE_BROKER -> new ConfigScope(ConfigScope.Type.BROKER, name);
             case CONFIG_RESOURCE_TYPE_GROUP -> {
                 if (name.isEmpty()) {
-                    throw Failures.invalid("the group name is empty; the defaults of groups are broker options")
-                            .toException();
+                    throw FailureException.invalid(
+                            "the group name is empty; the defaults of groups are broker options");
                 }
                 GroupName.check(name);
                 yield ConfigScope.group(name);
@@ -306,8 +304,8 @@ public final class ConfigApi {
     }
 
     private static FailureException unsupportedType() {
-        return Failures.invalid("this request does not support the resource type; name a topic, a group or a broker")
-                .toException();
+        return FailureException.invalid(
+                "this request does not support the resource type; name a topic, a group or a broker");
     }
 
     private static ConfigChange change(OptionChange change) throws FailureException {
@@ -323,9 +321,8 @@ public final class ConfigApi {
             case OPERATION_APPEND -> ConfigChange.Operation.APPEND;
             case OPERATION_SUBTRACT -> ConfigChange.Operation.SUBTRACT;
             case UNRECOGNIZED ->
-                throw Failures.invalid(
-                                "unknown operation " + change.getOperationValue() + "; set, delete, append or subtract")
-                        .toException();
+                throw FailureException.invalid(
+                        "unknown operation " + change.getOperationValue() + "; set, delete, append or subtract");
         };
         return new ConfigChange(change.getName(), operation, change.getValue());
     }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.error.FailureException;
@@ -52,7 +51,7 @@ public final class FaultApi {
         try {
             return active(enabled, enabled.inject(fault.get(), leaseMs));
         } catch (IllegalArgumentException e) {
-            throw Failures.invalid(String.valueOf(e.getMessage())).toException();
+            throw FailureException.invalid(String.valueOf(e.getMessage()));
         } catch (IllegalStateException e) {
             throw new FailureException(ErrorReason.THROTTLED, String.valueOf(e.getMessage()));
         }

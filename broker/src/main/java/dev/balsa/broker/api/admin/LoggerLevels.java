@@ -3,7 +3,6 @@ package dev.balsa.broker.api.admin;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.controller.ConfigChange;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
@@ -69,9 +68,8 @@ final class LoggerLevels {
             return null;
         }
         if (change.operation() != ConfigChange.Operation.SET) {
-            throw Failures.invalid("cannot apply " + change.operation() + " to the logger " + change.name()
-                            + "; set its level")
-                    .toException();
+            throw FailureException.invalid(
+                    "cannot apply " + change.operation() + " to the logger " + change.name() + "; set its level");
         }
         if (!LEVELS.contains(change.value())) {
             throw new FailureException(

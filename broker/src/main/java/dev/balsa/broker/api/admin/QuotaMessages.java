@@ -5,7 +5,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Names;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.QuotaEntity;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterClientQuotaRequest;
 import dev.balsa.proto.v1.ClientQuotaEntity;
 import dev.balsa.proto.v1.ListClientQuotasResponse;
@@ -42,10 +41,8 @@ final class QuotaMessages {
 
     private static long checked(long rate) throws FailureException {
         if (rate != 0 && (rate < MIN_BYTES_PER_SECOND || rate > MAX_BYTES_PER_SECOND)) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "a quota must be " + MIN_BYTES_PER_SECOND + " to " + MAX_BYTES_PER_SECOND
-                            + " bytes per second, or 0 to remove it, not " + rate);
+            throw FailureException.invalid("a quota must be " + MIN_BYTES_PER_SECOND + " to " + MAX_BYTES_PER_SECOND
+                    + " bytes per second, or 0 to remove it, not " + rate);
         }
         return rate;
     }

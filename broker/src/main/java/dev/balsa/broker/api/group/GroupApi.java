@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
@@ -138,9 +137,8 @@ public final class GroupApi {
     public static void checkSameTopic(String given, String actual, UUID id) throws FailureException {
         if (!given.isEmpty() && !actual.isEmpty() && !given.equals(actual)) {
             // The actual name is omitted, since the principal may have no right to describe that topic.
-            throw Failures.invalid("topic id " + id + " belongs to another topic than " + TopicName.quoted(given)
-                            + "; use the id from the metadata, or omit it")
-                    .toException();
+            throw FailureException.invalid("topic id " + id + " belongs to another topic than "
+                    + TopicName.quoted(given) + "; use the id from the metadata, or omit it");
         }
     }
 

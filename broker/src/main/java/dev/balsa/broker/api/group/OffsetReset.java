@@ -25,9 +25,9 @@ final class OffsetReset {
     /** @throws FailureException {@code INVALID_REQUEST} if the request has no target */
     OffsetReset(ResetOffsetsRequest request) throws FailureException {
         if (request.getToCase() == ResetOffsetsRequest.ToCase.TO_NOT_SET) {
-            throw Failures.invalid("the reset has no target; set earliest, latest, offset, timestamp_ms, duration_ms,"
-                            + " shift_by or current")
-                    .toException();
+            throw FailureException.invalid(
+                    "the reset has no target; set earliest, latest, offset, timestamp_ms, duration_ms,"
+                            + " shift_by or current");
         }
         this.request = request;
     }

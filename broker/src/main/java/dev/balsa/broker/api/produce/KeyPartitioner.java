@@ -169,6 +169,6 @@ public final class KeyPartitioner {
     }
 
     private static FailureException invalid(String cause) {
-        return Failures.invalid(cause + "; name the partition in the target").toException();
+        return FailureException.invalid(cause + "; name the partition in the target");
     }
 }

@@ -94,16 +94,15 @@ public final class ProduceApi {
         void validate() throws FailureException {
             Failures.checkRange("the number of writes", writes.size(), 1, MAX_WRITES);
             if (transactionalId != null && acks != Acks.QUORUM) {
-                throw Failures.invalid(
-                                "a transaction needs acks=all, so that no failover loses a part of it; set acks to QUORUM")
-                        .toException();
+                throw FailureException.invalid(
+                        "a transaction needs acks=all, so that no failover loses a part of it; set acks to QUORUM");
             }
             for (Write write : writes) {
                 write.condition().validate(acks);
             }
             if (timeoutMs < 0) {
-                throw Failures.invalid("timeout_ms is " + timeoutMs + "; use 0 for the default or a positive number")
-                        .toException();
+                throw FailureException.invalid(
+                        "timeout_ms is " + timeoutMs + "; use 0 for the default or a positive number");
             }
         }
 

@@ -212,8 +212,8 @@ public final class ProduceSession {
             return;
         }
         if (partitions.size() >= MAX_PARTITIONS) {
-            fail(Failures.invalid("a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one")
-                    .toException());
+            fail(FailureException.invalid(
+                    "a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one"));
         } else if (context.memory().reserve(PARTITION_BYTES + partition.topic().length())) {
             partitions.put(partition, new ResponseOrder<>());
         } else {

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.produce.Acks;
 import java.util.OptionalLong;
@@ -19,14 +18,12 @@ public record WriteCondition(
 
     void validate(Acks acks) throws FailureException {
         if (endOffset.orElse(0) < 0) {
-            throw Failures.invalid("expected_end_offset is " + endOffset.getAsLong()
-                            + "; use 0 for a new partition, or omit it")
-                    .toException();
+            throw FailureException.invalid(
+                    "expected_end_offset is " + endOffset.getAsLong() + "; use 0 for a new partition, or omit it");
         }
         if (endOffset.isPresent() && acks != Acks.QUORUM) {
-            throw Failures.invalid("a conditional append needs acks=all, so that no failover gives its offset"
-                            + " to another writer; set acks to QUORUM")
-                    .toException();
+            throw FailureException.invalid("a conditional append needs acks=all, so that no failover gives its offset"
+                    + " to another writer; set acks to QUORUM");
         }
     }
 }

@@ -344,7 +344,7 @@ public final class ControllerPeers implements ControllerLink {
             }
             return BrokerRegistration.of(canonical.build());
         } catch (IllegalArgumentException e) {
-            throw new FailureException(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage());
+            throw FailureException.invalid("invalid registration: " + e.getMessage());
         }
     }
 }

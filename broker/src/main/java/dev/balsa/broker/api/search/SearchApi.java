@@ -124,12 +124,10 @@ public final class SearchApi {
         Failures.checkRange(
                 "the size of the text in bytes", filter.getTextBytes().size(), 0, MAX_TEXT_BYTES);
         if (filter.hasFromTimeMs() && filter.hasToTimeMs() && filter.getFromTimeMs() > filter.getToTimeMs()) {
-            throw Failures.invalid("the time range ends before it starts; swap the two times")
-                    .toException();
+            throw FailureException.invalid("the time range ends before it starts; swap the two times");
         }
         if (request.getIsolationLevel() == IsolationLevel.UNRECOGNIZED) {
-            throw Failures.invalid("unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED")
-                    .toException();
+            throw FailureException.invalid("unknown isolation level; use READ_UNCOMMITTED or READ_COMMITTED");
         }
         TopicImage topic = metadata.image().topic(request.getTopic());
         if (topic == null) {
@@ -153,8 +151,7 @@ public final class SearchApi {
                 throw failure.toException();
             }
             if (range.getStartOffset() < 0 || range.getEndOffset() < 0) {
-                throw Failures.invalid("the range of " + partition + " has a negative offset; omit it instead")
-                        .toException();
+                throw FailureException.invalid("the range of " + partition + " has a negative offset; omit it instead");
             }
             partitions.add(partition);
             step.addRanges(range.toBuilder().clearError());

@@ -2,7 +2,6 @@ package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TransactionIdentity;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.TransactionalProducer;
 
 /** Maps the transaction messages that both client and peer RPCs use. */
@@ -13,10 +12,8 @@ public final class TransactionMessages {
     public static TransactionIdentity identity(TransactionalProducer message) throws FailureException {
         int epoch = message.getProducerEpoch();
         if (epoch < 0 || epoch > Short.MAX_VALUE) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "producer_epoch is " + epoch
-                            + "; use that of the last InitTransactions or EndTransaction response");
+            throw FailureException.invalid("producer_epoch is " + epoch
+                    + "; use that of the last InitTransactions or EndTransaction response");
         }
         return new TransactionIdentity(message.getTransactionalId(), message.getProducerId(), (short) epoch);
     }

@@ -39,9 +39,8 @@ public record TransactionWrite(
             validatePartitions();
         }
         if (id.sequence() < 1) {
-            throw Failures.invalid("the sequence is " + id.sequence()
-                            + "; number the requests of a transactional id 1, 2, 3, and keep the number for retries")
-                    .toException();
+            throw FailureException.invalid("the sequence is " + id.sequence()
+                    + "; number the requests of a transactional id 1, 2, 3, and keep the number for retries");
         }
     }
 }

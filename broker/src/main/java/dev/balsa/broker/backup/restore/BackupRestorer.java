@@ -9,7 +9,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.RestoreStep;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.RestoreBackupRequest;
@@ -78,10 +77,8 @@ public record BackupRestorer(RestoreDependencies dependencies) implements Restor
 
     private void check(RestoreBackupRequest request, RestorePlan plan, MetadataImage image) throws FailureException {
         if (plan.topics().isEmpty() && !request.getTopic().isEmpty()) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
-                    "backup " + request.getBackupId() + " has no topic " + request.getTopic()
-                            + "; check the name, or choose another backup");
+            throw FailureException.invalid("backup " + request.getBackupId() + " has no topic " + request.getTopic()
+                    + "; check the name, or choose another backup");
         }
         if (dependencies.enforcesAcls()) {
             RestoreChecks.requireAdministrator(plan, image);

@@ -42,8 +42,7 @@ final class RestoreChecks {
     static void requireFreeNames(RestoreBackupRequest request, MetadataImage image) throws FailureException {
         if (request.getTopic().isEmpty()) {
             if (!request.getNewName().isEmpty()) {
-                throw new FailureException(
-                        ErrorReason.INVALID_REQUEST, "a new name needs a topic; name the topic to restore");
+                throw FailureException.invalid("a new name needs a topic; name the topic to restore");
             }
             List<String> topics = image.topics().keySet().stream()
                     .filter(name -> !TopicName.isInternal(name))
@@ -81,8 +80,7 @@ final class RestoreChecks {
                 .filter(acl -> acl.type() == ResourceType.CLUSTER && administers(image.security(), acl))
                 .toList();
         if (!grants.isEmpty() && grants.stream().noneMatch(acl -> administers(after, acl))) {
-            throw new FailureException(
-                    ErrorReason.INVALID_REQUEST,
+            throw FailureException.invalid(
                     "the ACLs of the backup would lock out "
                             + abbreviate(grants.stream()
                                     .map(Acl::principal)

@@ -114,7 +114,8 @@ public final class ClusterRecovery {
         ReplicaId coordinator = planner.live().values().stream()
                 .max(Comparator.comparing(BrokerInspection::isActiveController)
                         .thenComparingLong(BrokerInspection::metadataVersion))
-                .orElseThrow(() -> invalid("every reachable broker has been declared lost; start a surviving broker"))
+                .orElseThrow(() -> FailureException.invalid(
+                        "every reachable broker has been declared lost; start a surviving broker"))
                 .directory();
         if (!coordinator.equals(self)) {
             return CompletableFuture.completedFuture(new RecoveryOutcome.Redirect(coordinator.brokerId()));
@@ -144,14 +145,14 @@ public final class ClusterRecovery {
                 .filter(id -> !declaredLost.contains(id))
                 .toList();
         if (!undeclared.isEmpty()) {
-            throw invalid(
+            throw FailureException.invalid(
                     "brokers " + undeclared
                             + " are unreachable and may hold newer records; start them, or abandon their data by naming them in --lost-brokers");
         }
         SortedSet<Integer> notLost = new TreeSet<>(declaredLost);
         planner.lostDirectories().forEach(directory -> notLost.remove(directory.brokerId()));
         if (!notLost.isEmpty()) {
-            throw invalid("brokers " + notLost
+            throw FailureException.invalid("brokers " + notLost
                     + " are running with their data or are unknown; remove them from --lost-brokers");
         }
     }
@@ -219,9 +220,5 @@ public final class ClusterRecovery {
 
     private CompletableFuture<?> submit(ControllerCommand command) {
         return controller.submit(command, clock.nanos() + COMMAND_TIMEOUT_NANOS);
-    }
-
-    private static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
     }
 }

@@ -51,7 +51,7 @@ public record RepairPeers(PeerCalls peers) {
         } catch (IOException e) {
             throw new FailureException(ErrorReason.NO_LEADER, "cannot read the entries: " + e.getMessage());
         } catch (IllegalArgumentException e) {
-            throw new FailureException(ErrorReason.INVALID_REQUEST, String.valueOf(e.getMessage()));
+            throw FailureException.invalid(String.valueOf(e.getMessage()));
         }
     }
 

@@ -6,7 +6,6 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.WireFormat;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordHeader;
 import java.io.IOException;
@@ -193,6 +192,6 @@ final class RequestScanner {
     }
 
     static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
+        return FailureException.invalid(message);
     }
 }

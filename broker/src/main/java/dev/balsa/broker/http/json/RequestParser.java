@@ -9,7 +9,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.math.BigDecimal;
@@ -272,6 +271,6 @@ public final class RequestParser {
         String place = path.isEmpty()
                 ? "the request"
                 : path.substring(0, Math.min(path.length(), MAX_PATH_CHARS)).replaceAll("\\P{Print}", "?");
-        return new FailureException(ErrorReason.INVALID_REQUEST, place + " " + problem);
+        return FailureException.invalid(place + " " + problem);
     }
 }

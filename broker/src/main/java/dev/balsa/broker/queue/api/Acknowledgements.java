@@ -104,16 +104,15 @@ final class Acknowledgements {
             case ACKNOWLEDGE_TYPE_RETURN -> QueueAck.Type.RETURN;
             case ACKNOWLEDGE_TYPE_START -> QueueAck.Type.START;
             case ACKNOWLEDGE_TYPE_UNSPECIFIED, UNRECOGNIZED ->
-                throw Failures.invalid(
-                                "the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START")
-                        .toException();
+                throw FailureException.invalid(
+                        "the acknowledgement has no known type; use ACCEPT, RELEASE, REJECT, RENEW, RETURN or START");
         };
     }
 
     private static long delayMs(Acknowledgement message) throws FailureException {
         if (message.getDelayMs() < 0 || message.getDelayMs() > MAX_DELAY_MS) {
-            throw Failures.invalid("delay_ms is " + message.getDelayMs() + "; it must be in 0.." + MAX_DELAY_MS)
-                    .toException();
+            throw FailureException.invalid(
+                    "delay_ms is " + message.getDelayMs() + "; it must be in 0.." + MAX_DELAY_MS);
         }
         return message.hasDelayMs() ? message.getDelayMs() : QueueAck.BACKOFF;
     }

@@ -213,9 +213,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
     /** The timestamps come from a broker, so the limits for those of clients do not apply. */
     private static ProducePolicy forDeadLetters(ProducePolicy policy, long allowanceBytes) throws FailureException {
         if (policy.cleanup().compacts()) {
-            throw Failures.invalid(
-                            "compaction would delete dead letters that share a key; set its option cleanup.policy=delete")
-                    .toException();
+            throw FailureException.invalid(
+                    "compaction would delete dead letters that share a key; set its option cleanup.policy=delete");
         }
         return new ProducePolicy(
                 Math.clamp(policy.maxMessageBytes() + allowanceBytes, 0, Integer.MAX_VALUE),

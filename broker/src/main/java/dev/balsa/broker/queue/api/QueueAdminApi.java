@@ -205,9 +205,8 @@ public final class QueueAdminApi {
             case TO_NOT_SET -> false;
         };
         if (!isValid) {
-            throw Failures.invalid(
-                            "the reset has no valid target; set earliest, latest, offset, or a timestamp_ms or duration_ms of at least 0")
-                    .toException();
+            throw FailureException.invalid(
+                    "the reset has no valid target; set earliest, latest, offset, or a timestamp_ms or duration_ms of at least 0");
         }
     }
 

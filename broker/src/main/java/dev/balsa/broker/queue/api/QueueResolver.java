@@ -108,8 +108,7 @@ public final class QueueResolver {
             GroupName.check(group);
             TopicName.checkForUsers(topic);
             if (start == QueueStart.UNRECOGNIZED) {
-                throw Failures.invalid("unknown start of a queue; use earliest or latest")
-                        .toException();
+                throw FailureException.invalid("unknown start of a queue; use earliest or latest");
             }
             if (inFlight.size() >= MAX_IN_FLIGHT) {
                 throw Failures.throttled("this broker is creating too many queues; try again shortly")

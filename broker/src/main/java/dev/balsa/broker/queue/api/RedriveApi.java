@@ -87,9 +87,8 @@ public final class RedriveApi {
         }
         String topic = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
         if (topic.isEmpty()) {
-            throw Failures.invalid("group " + TopicName.quoted(group) + " has no dead-letter topic; set its option "
-                            + GroupOptions.DEAD_LETTER_TOPIC.name())
-                    .toException();
+            throw FailureException.invalid("group " + TopicName.quoted(group)
+                    + " has no dead-letter topic; set its option " + GroupOptions.DEAD_LETTER_TOPIC.name());
         }
         Failure denial = access.denialOfUnnamed(AclOperation.READ, Resource.topic(topic), "the dead-letter topic");
         if (denial != null) {
@@ -189,9 +188,8 @@ public final class RedriveApi {
         }
 
         private static FailureException invalidToken() {
-            return Failures.invalid(
-                            "the page token is malformed, or the dead-letter topic has changed; start again without it")
-                    .toException();
+            return FailureException.invalid(
+                    "the page token is malformed, or the dead-letter topic has changed; start again without it");
         }
 
         private CompletableFuture<Void> drain(QueuePartition partition, long endOffset) {

@@ -143,9 +143,8 @@ public final class ShareFetchApi {
         GroupName.check(request.group());
         Failures.checkRange("the length of the member id", request.member().length(), 1, MAX_MEMBER_ID_CHARS);
         if (request.epoch() == OPEN && !request.acks().isEmpty()) {
-            throw Failures.invalid(
-                            "the request that opens a share session cannot acknowledge records; send them with the next")
-                    .toException();
+            throw FailureException.invalid(
+                    "the request that opens a share session cannot acknowledge records; send them with the next");
         }
     }
 

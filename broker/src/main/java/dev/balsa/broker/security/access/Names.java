@@ -1,7 +1,6 @@
 package dev.balsa.broker.security.access;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -51,6 +50,6 @@ public final class Names {
     }
 
     static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
+        return FailureException.invalid(message);
     }
 }

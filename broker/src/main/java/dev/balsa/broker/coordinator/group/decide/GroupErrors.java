@@ -107,6 +107,6 @@ public final class GroupErrors {
     }
 
     static FailureException invalid(String message) {
-        return new FailureException(ErrorReason.INVALID_REQUEST, message);
+        return FailureException.invalid(message);
     }
 }
