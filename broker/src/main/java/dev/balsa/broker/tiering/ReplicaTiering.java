@@ -1,6 +1,5 @@
 package dev.balsa.broker.tiering;
 
-import dev.balsa.bench.scenario.Search;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -10,7 +9,6 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.RemoteRecords;
-import dev.balsa.broker.partition.fetch.RemoteRecords.Read;
 import dev.balsa.broker.partition.fetch.TimestampScan;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.RemoteSegment;

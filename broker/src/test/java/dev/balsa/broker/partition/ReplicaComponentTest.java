@@ -9,7 +9,6 @@ import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.partition.state.StateRow;
 import dev.balsa.broker.partition.state.StateSection;
-import dev.balsa.broker.partition.state.StateSection.Truncation;
 import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryPartitionStates;

@@ -3,7 +3,6 @@ package dev.balsa.broker.queue.state;
 import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.partition.state.StateRow;
 import dev.balsa.broker.partition.state.StateSection;
-import dev.balsa.broker.partition.state.StateSection.Truncation;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
