@@ -31,6 +31,7 @@ import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.MetadataRecord;
@@ -39,6 +40,7 @@ import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.testing.Copy;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -58,8 +60,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandEvaluatorTest {
     private final Set<Integer> alive = new TreeSet<>();
-    private final CommandEvaluator evaluator =
-            new CommandEvaluator(ControllerSettings.DEFAULT, alive::contains, this::nextId, List.of(1, 2, 3));
+    private final CommandEvaluator evaluator = new CommandEvaluator(
+            Copy.of(ControllerSettings.DEFAULT)
+                    .with(ControllerSettings::options, BrokerSettings.OPTIONS)
+                    .build(),
+            alive::contains,
+            this::nextId,
+            List.of(1, 2, 3));
     private MetadataImage image = MetadataImage.EMPTY;
     private long lastId;
 
