@@ -1,6 +1,8 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReplicaComponent;
+import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.Node;
 import dev.balsa.chaos.coverage.Allowance;
@@ -12,14 +14,18 @@ import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.entry.ControlKinds;
+import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,6 +45,7 @@ final class DiskCorruption {
     private static final int HEADER_BYTES = 128;
     private static final double LOST_TERMS_PROBABILITY = 0.5;
     private static final long CHECKPOINT_US = 500_000;
+    private static final long ROLL_US = 500_000;
     private static final long POLL_US = 50_000;
     private static final long ADVICE_INTERVAL_US = 3_000_000;
 
@@ -103,7 +110,23 @@ final class DiskCorruption {
                         machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
             });
         } else {
-            corruptAnyFiles(planned, machine, random, over);
+            closeSegments();
+            world.queue().in(ROLL_US, () -> corruptAnyFiles(planned, machine, random, over));
+        }
+    }
+
+    /** Most runs are too short to fill a segment, and only a closed one can show whether the broker repairs it. */
+    private void closeSegments() {
+        for (SimulatedMachine machine : machines) {
+            Broker broker = broker(machine);
+            for (RaftGroup group : machine.runningReplicas()) {
+                PartitionReplica replica =
+                        broker == null ? null : broker.replicas().find(group.id());
+                if (replica != null && group.status().role() == Role.LEADER) {
+                    var roll = new ControlProposal(ControlKinds.ROLL, ControlPayload.roll());
+                    group.execute(() -> group.propose(ReplicaComponent.token(ControlKinds.ROLL), List.of(roll)));
+                }
+            }
         }
     }
 
@@ -182,20 +205,22 @@ final class DiskCorruption {
         List<Path> closed = files(machine, Files.PARTITIONS).stream()
                 .filter(file -> isImmutable(machine, file))
                 .toList();
+        int times =
+                planned.fault().kind() == FaultKind.BIT_FLIP ? planned.fault().get(Parameter.FLIPS) : 1;
         boolean keepsRunning = random.chance(0.35) && !closed.isEmpty();
         if (keepsRunning) {
             world.coverage().count(Coverage.Event.CORRUPTIONS_WHILE_RUNNING);
-            corrupt(machine, closed, planned.fault(), random);
+            corrupt(machine, pick(closed, times, random), planned.fault(), random);
         } else {
             supervisor.stop(machine.id(), SimulatedMachine::kill);
             List<Files> present = Arrays.stream(Files.values())
                     .filter(kind -> !files(machine, kind).isEmpty())
                     .toList();
-            corrupt(
-                    machine,
-                    present.isEmpty() ? List.of() : files(machine, random.pick(present)),
-                    planned.fault(),
-                    random);
+            List<Path> targets =
+                    pick(present.isEmpty() ? List.of() : files(machine, random.pick(present)), times, random);
+            // Only a closed file shows whether the broker repairs it, so every fault also hits one.
+            targets.addAll(pick(closed, 1, random));
+            corrupt(machine, targets, planned.fault(), random);
         }
         machine.onFailedStart(reason -> replaceDiskIfAsked(machine, reason));
         world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
@@ -228,14 +253,25 @@ final class DiskCorruption {
                                 .equals(name));
     }
 
+    /** Picks with repetition. */
+    private static List<Path> pick(List<Path> files, int count, Randomness random) {
+        List<Path> picked = new ArrayList<>();
+        while (picked.size() < count && !files.isEmpty()) {
+            picked.add(random.pick(files));
+        }
+        return picked;
+    }
+
     private void corrupt(SimulatedMachine machine, List<Path> files, Fault fault, Randomness random) {
         CrashFs disk = machine.disk();
         Set<Path> changed = new HashSet<>();
         boolean flips = fault.kind() == FaultKind.BIT_FLIP;
         try {
-            for (int left = flips ? fault.get(Parameter.FLIPS) : 1; left > 0 && !files.isEmpty(); left--) {
-                Path file = random.pick(files);
+            for (Path file : files) {
                 int size = disk.content(file).length;
+                if (size == 0) {
+                    continue;
+                }
                 int position;
                 if (flips) {
                     position = random.nextInt(random.chance(0.2) ? Math.min(size, HEADER_BYTES) : size);
