@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 record ObjectRepair(BackupDependencies broker) {
     private static final Logger LOG = LoggerFactory.getLogger(ObjectRepair.class);
 
-    /** What has become of a corrupt object. */
+    /** The result of an attempt to repair a corrupt object. */
     enum Outcome {
         REPAIRED,
         /** A restore does without it, but it could not be written. */
