@@ -92,10 +92,26 @@ class IdempotenceTest {
     void rejectsSequenceGapDefinitely() {
         fixture.group.leadReady(1);
         produce(0, 2);
+        fixture.group.confirmsReads(true);
         Produced gap = produce(3, 1);
+        fixture.group.commitAll();
         assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, gap.failure().reason());
         assertTrue(gap.failure().definitelyNotWritten());
         assertEquals("2", gap.failure().metadata().get("expected_sequence"));
+    }
+
+    /** The batches that seem to be missing have gone to a successor, of which this leader has not heard yet. */
+    @Test
+    void deposedLeaderReportsNoGapAndNoUnknownProducer() {
+        fixture.group.leadReady(1);
+        produce(0, 2);
+        fixture.group.commitAll();
+        fixture.group.confirmsReads(false);
+        Produced gap = produce(3, 1);
+        Produced unknown = fixture.produce(Batches.of(PRODUCER + 1, 0, 1, 1), Acks.QUORUM);
+        fixture.group.follow(2, 3);
+        assertEquals(ErrorReason.NOT_LEADER, gap.failure().reason());
+        assertEquals(ErrorReason.NOT_LEADER, unknown.failure().reason());
     }
 
     @Test
@@ -116,12 +132,10 @@ class IdempotenceTest {
         assertEquals(ErrorReason.PRODUCER_FENCED, older.failure().reason());
         // Another copy of the batch may have been written before the epoch bump.
         assertFalse(older.failure().definitelyNotWritten());
-        assertEquals(
-                ErrorReason.OUT_OF_ORDER_SEQUENCE,
-                fixture.produce(Batches.of(PRODUCER, 2, 5, 1), Acks.QUORUM)
-                        .failure()
-                        .reason());
+        fixture.group.confirmsReads(true);
+        Produced gap = fixture.produce(Batches.of(PRODUCER, 2, 5, 1), Acks.QUORUM);
         fixture.group.commitAll();
+        assertEquals(ErrorReason.OUT_OF_ORDER_SEQUENCE, gap.failure().reason());
         assertEquals(1, newer.appended().baseOffset());
         assertEquals(ErrorReason.PRODUCER_FENCED, produce(1, 1).failure().reason());
     }
@@ -129,6 +143,7 @@ class IdempotenceTest {
     @Test
     void unknownProducerMustBeginAtZero() {
         fixture.group.leadReady(1);
+        fixture.group.confirmsReads(true);
         assertEquals(ErrorReason.UNKNOWN_PRODUCER, produce(7, 1).failure().reason());
         produce(0, 1);
         fixture.group.commitAll();
@@ -210,6 +225,7 @@ class IdempotenceTest {
     @Test
     void rejectedProposalLeavesNoTrace() {
         fixture.group.leadReady(1);
+        fixture.group.confirmsReads(true);
         fixture.group.rejectProposals(RejectReason.OVERLOADED);
         Produced first = submit(0, 1);
         Produced second = submit(1, 1);
@@ -226,6 +242,7 @@ class IdempotenceTest {
     @Test
     void validationWaitsForPendingProposal() {
         fixture.group.leadReady(1);
+        fixture.group.confirmsReads(true);
         fixture.group.pauseCallbacks(true);
         fixture.group.rejectProposals(RejectReason.OVERLOADED);
         Produced first = produce(0, 1);

@@ -129,6 +129,7 @@ class QueueingTest {
     @Test
     void pipelineIsCheckedOnDequeue() {
         fixture.group.leadReady(1);
+        fixture.group.confirmsReads(true);
         WritePipeline pipeline = new WritePipeline();
         Produced first = fixture.submit(Batches.of(7, 0, 5, 1), Acks.QUORUM, pipeline, false);
         Produced second = fixture.submit(Batches.plain("b"), Acks.QUORUM, pipeline, false);

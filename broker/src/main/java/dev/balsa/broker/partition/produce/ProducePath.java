@@ -58,7 +58,7 @@ public final class ProducePath {
     private final TransactionGate gate;
     private final PartitionState state;
     private final PendingProduces pending;
-    private final EndOffsetMismatches mismatches;
+    private final DeferredRejections rejections;
     private final LongSupplier highWatermark;
     private final UncommittedBytes brokerBudget;
     private final ProducerBudget producerBudget;
@@ -103,7 +103,7 @@ public final class ProducePath {
                 this::requestRecheck,
                 branches);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
-        this.mismatches = new EndOffsetMismatches(committedEnd, deduplicator);
+        this.rejections = new DeferredRejections(committedEnd, deduplicator);
         this.highWatermark = highWatermark;
         this.clock = clock;
         this.branches = branches;
@@ -313,7 +313,7 @@ public final class ProducePath {
             queue.releaseHeld();
         }
         while (inFlight == null && queue.peek() != null && flushOnce()) {}
-        mismatches.confirm();
+        rejections.confirm();
         flushing = false;
     }
 
@@ -353,7 +353,7 @@ public final class ProducePath {
                     } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
                         write.pipeline().resume();
                         if (isMismatch(write, proposalRecords)) {
-                            mismatches.add(write);
+                            rejections.addMismatch(write);
                         } else if (decide(write, accepted, retries)) {
                             proposalBytes += write.batch().sizeBytes();
                             proposalRecords += write.batch().recordCount();
@@ -410,7 +410,7 @@ public final class ProducePath {
                 if (original.term() < leadership.term()) {
                     branches.mark(RareBranch.DUPLICATE_OF_EARLIER_TERM);
                 }
-                if (!EndOffsetMismatches.rejectIfNoRetry(write, original)) {
+                if (!DeferredRejections.rejectIfNoRetry(write, original)) {
                     pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
                 }
             }
@@ -420,7 +420,12 @@ public final class ProducePath {
                 if (failure.reason() == ErrorReason.UNKNOWN_PRODUCER) {
                     branches.mark(RareBranch.UNKNOWN_PRODUCER_REJECTED);
                 }
-                PendingProduces.reject(write, failure);
+                if (failure.definitelyNotWritten()) {
+                    rejections.addSequenceGap(write, failure);
+                } else {
+                    // A fenced epoch or an old sequence is just as outdated for a newer leader.
+                    PendingProduces.reject(write, failure);
+                }
             }
         }
         return false;
@@ -457,7 +462,7 @@ public final class ProducePath {
         if (original == null) {
             throw new IllegalStateException("a batch of an accepted proposal has no log position");
         }
-        if (retry.write().acks() != Acks.NONE && !EndOffsetMismatches.rejectIfNoRetry(retry.write(), original)) {
+        if (retry.write().acks() != Acks.NONE && !DeferredRejections.rejectIfNoRetry(retry.write(), original)) {
             pending.onDuplicate(BatchLocation.of(original), retry.write());
         }
     }

@@ -83,6 +83,7 @@ class ProducerEvictionTest {
         ReplicaFixture leader = filledLeader(Long.MAX_VALUE);
         assertEquals(0, used(leader, Limit.PRODUCER_MEMORY));
         assertKnowsAll(leader);
+        leader.group.confirmsReads(true);
         assertEquals(
                 ErrorReason.OUT_OF_ORDER_SEQUENCE, write(leader, 1, 2).failure().reason());
         assertFalse(write(leader, 1, 1).appended().duplicate());

@@ -6,39 +6,56 @@ import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 
 /**
- * Responds to conditional writes that did not match the end of the leader's log. That end proves nothing by itself: the
- * tail may be truncated, and a newer leader may have committed an earlier attempt of the same write. The response
- * therefore waits for a linearizable read. Event loop only.
+ * Responds to writes that do not continue the leader's log: their expected end offset differs, or their sequence leaves
+ * a gap. That log proves nothing by itself: the tail may be truncated, and a newer leader may have committed the
+ * missing batches or an earlier attempt of the same write. The response therefore waits for a linearizable read, which
+ * fails with a retriable error on a deposed leader. Event loop only.
  */
-final class EndOffsetMismatches {
+final class DeferredRejections {
+    /** @param failure returns the response, given the confirmed end offset */
+    private record Rejection(ProduceWrite write, LongFunction<Failure> failure) {}
+
     private final CommittedEnd committedEnd;
     private final ProducerDeduplicator deduplicator;
-    private final ArrayDeque<ProduceWrite> unconfirmed = new ArrayDeque<>();
+    private final ArrayDeque<Rejection> unconfirmed = new ArrayDeque<>();
 
-    EndOffsetMismatches(CommittedEnd committedEnd, ProducerDeduplicator deduplicator) {
+    DeferredRejections(CommittedEnd committedEnd, ProducerDeduplicator deduplicator) {
         this.committedEnd = committedEnd;
         this.deduplicator = deduplicator;
     }
 
+    void addMismatch(ProduceWrite write) {
+        add(write, endOffset -> mismatch(write, endOffset));
+    }
+
+    void addSequenceGap(ProduceWrite write, Failure failure) {
+        add(write, _ -> failure);
+    }
+
     /** Fails the pipeline at once, so that no later write overtakes this one. */
-    void add(ProduceWrite write) {
+    private void add(ProduceWrite write, LongFunction<Failure> failure) {
         write.pipeline().fail();
-        unconfirmed.add(write);
+        unconfirmed.add(new Rejection(write, failure));
     }
 
     /** Call after proposing the batches that precede the added writes, so that the reads wait for them. */
     void confirm() {
         while (!unconfirmed.isEmpty()) {
-            ProduceWrite write = unconfirmed.remove();
+            Rejection rejection = unconfirmed.remove();
+            ProduceWrite write = rejection.write();
             Consumer<Failure> respond =
                     failure -> Callbacks.complete(write.done(), new ProduceOutcome.Rejected(failure));
-            committedEnd.read(write.deadlineNanos(), endOffset -> respond.accept(failure(write, endOffset)), respond);
+            committedEnd.read(
+                    write.deadlineNanos(),
+                    endOffset -> respond.accept(rejection.failure().apply(endOffset)),
+                    respond);
         }
     }
 
-    private Failure failure(ProduceWrite write, long endOffset) {
+    private Failure mismatch(ProduceWrite write, long endOffset) {
         long expectedOffset = write.expectedEndOffset().orElseThrow();
         // Another attempt of this write may have been appended during the read.
         if (endOffset == expectedOffset || !deduplicator.isNew(write)) {
