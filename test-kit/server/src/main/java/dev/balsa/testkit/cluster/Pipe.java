@@ -6,11 +6,16 @@ import com.google.gson.JsonDeserializer;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
+import com.google.gson.TypeAdapter;
+import com.google.gson.reflect.TypeToken;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
 import dev.balsa.broker.api.intercept.InterceptedRequest;
 import dev.balsa.broker.api.intercept.RequestAction;
 import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Batch;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.testkit.json.Arguments;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -21,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -51,12 +57,26 @@ final class Pipe {
         }
     }
 
+    /** Gson has no adapter for {@link Optional}. */
+    private static final class OptionalReasonAdapter extends TypeAdapter<Optional<ErrorReason>> {
+        @Override
+        public void write(JsonWriter json, Optional<ErrorReason> reason) throws IOException {
+            json.value(reason.map(ErrorReason::name).orElse(""));
+        }
+
+        @Override
+        public Optional<ErrorReason> read(JsonReader json) throws IOException {
+            return ErrorReason.named(json.nextString());
+        }
+    }
+
     private final Gson gson = new GsonBuilder()
             .disableHtmlEscaping()
             .registerTypeAdapter(byte[].class, (JsonSerializer<byte[]>)
                     (bytes, _, _) -> new JsonPrimitive(Base64.getEncoder().encodeToString(bytes)))
             .registerTypeAdapter(byte[].class, (JsonDeserializer<byte[]>)
                     (text, _, _) -> Base64.getDecoder().decode(text.getAsString()))
+            .registerTypeAdapter(new TypeToken<Optional<ErrorReason>>() {}.getType(), new OptionalReasonAdapter())
             .create();
     private final ExecutorService writer = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("balsa-pipe-writer").daemon().factory());
