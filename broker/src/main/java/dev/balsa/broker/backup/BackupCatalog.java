@@ -187,7 +187,7 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                 });
     }
 
-    /** @throws ObjectStoreException the given one, if it says nothing about the object */
+    /** @throws ObjectStoreException the given one, unless the object is missing or corrupt */
     static ObjectProblem.Builder problem(String key, ObjectStoreException e) throws ObjectStoreException {
         if (!e.isMissingOrCorrupt()) {
             throw e;
@@ -241,10 +241,14 @@ record BackupCatalog(BackupDependencies broker, String sourceUrl) {
                     && store.head(manifest.getContents().getKey()).isEmpty();
             return isDiscarded ? Listing.EMPTY : new Listing(List.of(manifest), List.of());
         } catch (ObjectStoreException e) {
-            boolean isGone = e.kind() == ObjectStoreException.Kind.NOT_FOUND;
-            return isGone
-                    ? Listing.EMPTY
-                    : new Listing(List.of(), List.of(problem(key, e).build()));
+            if (e.kind() == ObjectStoreException.Kind.NOT_FOUND) {
+                return Listing.EMPTY;
+            }
+            // A backup of another version must not hide the readable ones.
+            ObjectProblem.Builder problem = e.kind() == ObjectStoreException.Kind.UNSUPPORTED_VERSION
+                    ? ObjectProblem.newBuilder().setKey(key).setProblem(String.valueOf(e.getMessage()))
+                    : problem(key, e);
+            return new Listing(List.of(), List.of(problem.build()));
         }
     }
 

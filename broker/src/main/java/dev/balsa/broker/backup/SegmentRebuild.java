@@ -61,7 +61,7 @@ public record SegmentRebuild(ObjectStore store) {
         return Optional.empty();
     }
 
-    /** Returns the chunks with entries of the segment, by their end. A corrupt backup contributes none. */
+    /** Returns the chunks with entries of the segment, by their end. An unreadable backup contributes none. */
     private NavigableMap<Long, NeededObject> chunks(String key, ScannedSegment.Outline outline) throws IOException {
         NavigableMap<Long, NeededObject> chunks = new TreeMap<>();
         List<String> manifests =
@@ -81,7 +81,7 @@ public record SegmentRebuild(ObjectStore store) {
                             .forEach(one -> chunks.merge(one.chunk().getEnd(), one, SegmentRebuild::longer));
                 }
             } catch (ObjectStoreException e) {
-                if (!e.isMissingOrCorrupt()) {
+                if (!e.isMissingOrCorrupt() && e.kind() != ObjectStoreException.Kind.UNSUPPORTED_VERSION) {
                     throw e;
                 }
             }

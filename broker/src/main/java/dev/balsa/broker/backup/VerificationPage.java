@@ -58,7 +58,7 @@ final class VerificationPage {
         response.setCheckedObjects(Long.parseLong(fields.group(5))).setCheckedBytes(Long.parseLong(fields.group(6)));
     }
 
-    /** @throws IOException if the store fails, which says nothing about the backup */
+    /** @throws IOException if the store fails or the backup has another format version; it may be intact then */
     VerifyBackupResponse verify(ObjectStore store, String manifestKey) throws IOException {
         String key = manifestKey;
         try {

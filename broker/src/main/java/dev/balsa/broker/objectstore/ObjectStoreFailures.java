@@ -33,6 +33,7 @@ public final class ObjectStoreFailures {
             case UNAVAILABLE, UNREADABLE -> ErrorReason.OBJECT_STORE_UNAVAILABLE;
             case MISCONFIGURED -> ErrorReason.OBJECT_STORE_NOT_CONFIGURED;
             case NOT_FOUND, CORRUPT -> ErrorReason.OBJECT_CORRUPT;
+            case UNSUPPORTED_VERSION -> ErrorReason.UNSUPPORTED_VERSION;
         };
     }
 }

@@ -253,7 +253,7 @@ public final class StoredObjects {
         });
         if (manifest.getFormatVersion() != MANIFEST_VERSION) {
             throw new ObjectStoreException(
-                    Kind.CORRUPT,
+                    Kind.UNSUPPORTED_VERSION,
                     "the manifest " + key + " has format version " + manifest.getFormatVersion()
                             + ", but this version of Balsa reads only " + MANIFEST_VERSION
                             + "; restore the backup with the version that wrote it");

@@ -116,7 +116,9 @@ class BackupClusterTest {
 
         String problem = other.list().getProblems(0).getProblem();
         assertTrue(problem.contains("has format version 1") && problem.contains("the version that wrote it"), problem);
-        assertEquals("OBJECT_CORRUPT", failureOf(() -> other.restore(backup, "")));
+        assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.restore(backup, "")));
+        assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.describe(backup)));
+        assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.verify(1, backup)));
         assertTrue(store.keys("").containsAll(keys));
     }
 

@@ -17,7 +17,9 @@ public final class ObjectStoreException extends IOException {
         /** The object has a wrong size or checksum. */
         CORRUPT,
         /** The store keeps failing the requests for one object, and serves others. The object may be corrupt. */
-        UNREADABLE
+        UNREADABLE,
+        /** The object is intact, but has a format version that this build cannot read. */
+        UNSUPPORTED_VERSION
     }
 
     private final Kind kind;
@@ -44,7 +46,7 @@ public final class ObjectStoreException extends IOException {
 
     /** Whether the fault concerns one object, which is missing, corrupt or unreadable, and not the store. */
     public boolean isMissingOrCorrupt() {
-        return kind != Kind.UNAVAILABLE && kind != Kind.MISCONFIGURED;
+        return kind == Kind.NOT_FOUND || kind == Kind.CORRUPT || kind == Kind.UNREADABLE;
     }
 
     public Kind kind() {
