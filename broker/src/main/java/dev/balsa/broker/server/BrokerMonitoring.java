@@ -29,6 +29,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Assembles one broker's metrics and runs its watchdog. It exists only if the HTTP listener is enabled. */
 final class BrokerMonitoring {
@@ -37,6 +39,7 @@ final class BrokerMonitoring {
     /** A broker that is stalled for this long is not live. */
     static final Duration LIVENESS_STALL = Duration.ofSeconds(60);
 
+    private static final Logger LOG = LoggerFactory.getLogger(BrokerMonitoring.class);
     private static final long PROBE_INTERVAL_MS = 2_000;
 
     final BrokerAccess access;
@@ -110,10 +113,18 @@ final class BrokerMonitoring {
                 new TransactionMetrics(machines.transactions, context.wallClock()),
                 groups));
         var _ = timer.scheduleWithFixedDelay(
-                () -> sources.forEach(source -> source.poll(timer)),
-                0,
-                MetricSource.POLL_INTERVAL_MS,
-                TimeUnit.MILLISECONDS);
+                () -> poll(sources, timer), 0, MetricSource.POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Never throws, because that would silently cancel the periodic task and freeze the metrics of all sources. */
+    static void poll(List<MetricSource> sources, Executor thread) {
+        for (MetricSource source : sources) {
+            try {
+                source.poll(thread);
+            } catch (RuntimeException e) {
+                LOG.warn("Cannot refresh the metrics of {}", source.getClass().getName(), e);
+            }
+        }
     }
 
     private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {

@@ -211,7 +211,6 @@ class ClusterHealthTest {
         cluster.via(3).createTopic("needs-the-controller-quorum", 1, 1);
     }
 
-    /** Also asserts that no failed broker holds the check up for long. */
     @Test
     void registeredCheckReachesTheVerdictOfAnotherBroker() {
         start();
@@ -259,6 +258,18 @@ class ClusterHealthTest {
         assertProblem("BROKER_UNREACHABLE", 3);
     }
 
+    @Test
+    void probeThatThrowsOnTheAskedBrokerCountsAsItsMissingReport() {
+        start();
+        register(1, new HealthCheck() {
+            @Override
+            public Optional<Probe> startProbe(int brokerId) {
+                throw new IllegalStateException("a bug in the check");
+            }
+        });
+        assertProblem("BROKER_NOT_READY", 1);
+    }
+
     private void register(int broker, HealthCheck check) {
         Objects.requireNonNull(cluster.broker(broker).node().broker())
                 .healthChecks()
@@ -271,6 +282,7 @@ class ClusterHealthTest {
                 .toList();
     }
 
+    /** Also asserts that no failed broker holds the check up for long. */
     private GetClusterResponse assertProblem(String kind, int broker) {
         Duration start = cluster.elapsed();
         GetClusterResponse health = cluster.via(1).health();

@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.limit.LimitSource;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -96,7 +97,7 @@ public final class BrokerInspector {
      * @return the report; stays incomplete while an event loop is blocked, and fails if a loop takes over three seconds
      */
     CompletableFuture<BrokerReport> inspect(String topic) {
-        return new Inspection(topic).sample();
+        return Futures.attempt(() -> new Inspection(topic).sample());
     }
 
     /** One inspection. Its samples run one after another. */
