@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,6 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FeatureIsolationTest {
     private static final String BROKER = "dev.balsa.broker.";
     private static final List<String> FEATURES = List.of("queue", "tiering", "backup");
+    private static final Pattern FEATURE_NAME =
+            Pattern.compile(Pattern.quote(BROKER) + "(" + String.join("|", FEATURES) + ")\\.");
+    private static final Pattern PACKAGE = Pattern.compile("^package ([\\w.]+);", Pattern.MULTILINE);
 
     /** The composition root and the protocol adapters, which may use any feature. */
     private static final List<String> EDGE = List.of(BROKER + "server", BROKER + "grpc", "dev.balsa.kafka");
@@ -39,7 +43,10 @@ class FeatureIsolationTest {
                     "a backup captures the queues before their records, and releases their locks",
             new Use(BROKER + "backup", "tiering"), "a backup shares the tiered segments, and the scrub repairs them",
             new Use("dev.balsa.cli.log", "queue"), "balsa log dump names the feature's kind of entry",
-            new Use("dev.balsa.cli.log", "tiering"), "balsa log dump names the feature's kind of entry");
+            new Use("dev.balsa.cli.log", "tiering"), "balsa log dump names the feature's kind of entry",
+            new Use("dev.balsa.chaos.workload", "queue"), "the workload of share sessions uses the feature's requests",
+            new Use("dev.balsa.chaos.simulated", "queue"), "simulated clients call the feature's API directly",
+            new Use("dev.balsa.chaos.simulated", "tiering"), "the simulator looks up the objects of tiered segments");
 
     /** Reads the sources, because class files lack the imports of inlined constants and of Javadoc. */
     @ParameterizedTest
@@ -55,35 +62,49 @@ class FeatureIsolationTest {
                 .filter(source -> source.isUnder(directory))
                 .toList();
         assertFalse(sources.isEmpty(), directory + " has moved");
-        Pattern feature = Pattern.compile(Pattern.quote(BROKER) + "(" + String.join("|", FEATURES) + ")\\.");
-        assertEquals(List.of(), SourceTree.findAll(sources, feature));
+        assertEquals(List.of(), SourceTree.findAll(sources, FEATURE_NAME));
     }
 
-    /** Also fails for an exception that is no longer needed. The simulator may look into any part of a broker. */
+    /** Also fails for an exception that is no longer needed. */
     @Test
     void everyOtherUseOfAFeatureHasAReason() {
-        Set<Use> uses = Product.CLASSES.stream()
-                .filter(type -> Stream.concat(EDGE.stream(), Stream.of("dev.balsa.chaos"))
-                        .noneMatch(root -> isIn(type, root)))
-                .flatMap(FeatureIsolationTest::uses)
+        Set<Use> uses = Stream.concat(
+                        Product.CLASSES.stream().flatMap(FeatureIsolationTest::uses),
+                        SourceTree.java().stream()
+                                .filter(source -> source.path().toString().contains("/src/main/"))
+                                .flatMap(FeatureIsolationTest::uses))
+                .filter(use -> !use.user().equals(BROKER + use.feature()))
+                .filter(use -> EDGE.stream().noneMatch(root -> isIn(use.user(), root)))
                 .collect(Collectors.toCollection(TreeSet::new));
         assertEquals(new TreeSet<>(EXCEPTIONS.keySet()), uses);
     }
 
+    /** Finds uses that need no import, such as a call on a returned object. */
     private static Stream<Use> uses(JavaClass type) {
-        String user = FEATURES.stream()
-                .map(feature -> BROKER + feature)
-                .filter(root -> isIn(type, root))
-                .findFirst()
-                .orElse(type.getPackageName());
         return FEATURES.stream()
-                .filter(feature -> !user.equals(BROKER + feature))
                 .filter(feature -> type.getDirectDependenciesFromSelf().stream()
-                        .anyMatch(dependency -> isIn(dependency.getTargetClass(), BROKER + feature)))
-                .map(feature -> new Use(user, feature));
+                        .anyMatch(dependency -> isIn(dependency.getTargetClass().getPackageName(), BROKER + feature)))
+                .map(feature -> new Use(user(type.getPackageName()), feature));
     }
 
-    private static boolean isIn(JavaClass type, String root) {
-        return (type.getPackageName() + ".").startsWith(root + ".");
+    /** Covers the modules that are not on this test's class path, such as the test kit and the benchmarks. */
+    private static Stream<Use> uses(SourceTree.Source source) {
+        String text = String.join("\n", source.lines());
+        Matcher declaration = PACKAGE.matcher(text);
+        String user = user(declaration.find() ? declaration.group(1) : "");
+        return FEATURE_NAME.matcher(text).results().map(name -> new Use(user, name.group(1)));
+    }
+
+    /** All packages of a feature count as one user. */
+    private static String user(String packageName) {
+        return FEATURES.stream()
+                .map(feature -> BROKER + feature)
+                .filter(root -> isIn(packageName, root))
+                .findFirst()
+                .orElse(packageName);
+    }
+
+    private static boolean isIn(String packageName, String root) {
+        return (packageName + ".").startsWith(root + ".");
     }
 }
