@@ -149,13 +149,14 @@ public final class ErrorMapper {
                 "a lower --replication-factor, or more brokers (balsa cluster status)";
             case INVALID_NAME -> "letters, digits, dot, underscore and hyphen, at most 249 of them";
             case INVALID_PARTITIONS -> "a partition count within this limit; balsa topic list shows the current counts";
-            case INVALID_CONFIG -> "balsa topic describe, which shows the options and their values";
+            case INVALID_CONFIG ->
+                "balsa config describe --all with --topic, --group or --broker, which shows the options and their values";
             case INVALID_RECORD -> "--key-separator, if the topic is compacted";
             case POLICY_VIOLATION -> "balsa topic describe, which shows the cleanup.policy";
             case OFFSET_OUT_OF_RANGE -> "balsa topic offsets";
             case RECORD_TOO_LARGE -> "smaller records, or a higher topic option max.message.bytes";
             case UNSUPPORTED_VERSION ->
-                "again after upgrading every broker and raising the level with balsa cluster features";
+                "brokers of a version that supports this; after an upgrade, raise the level with balsa cluster features";
             case OBJECT_STORE_NOT_CONFIGURED ->
                 "balsa cluster health; every node needs the same object.store.url, with valid credentials";
             case OBJECT_STORE_UNAVAILABLE -> "again once the brokers can reach the object store";

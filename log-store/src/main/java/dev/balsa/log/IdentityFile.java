@@ -93,7 +93,7 @@ final class IdentityFile {
         if (version != VERSION) {
             throw new IOException(path + " has format version " + version + ", but this version of Balsa reads only "
                     + VERSION + ". Start the " + (version > VERSION ? "newer" : "older")
-                    + " version that wrote it, or use an empty directory. Nothing was changed.");
+                    + " version that wrote it, or use an empty directory. Nothing was changed");
         }
     }
 

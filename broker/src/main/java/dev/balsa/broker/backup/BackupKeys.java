@@ -13,7 +13,7 @@ import java.util.List;
 public final class BackupKeys {
     public static final ConfigKey<Long> INTERVAL_MS = new ConfigKey<>(
             "backup.interval.ms",
-            ConfigType.longNumber(0, Long.MAX_VALUE),
+            ConfigType.atLeast(0),
             "0",
             "Time between the starts of scheduled backups; 0 for none. A cluster without topics takes none.");
     public static final ConfigKey<Integer> KEEP = new ConfigKey<>(
@@ -25,7 +25,7 @@ public final class BackupKeys {
             "object.store.takeover",
             ConfigType.longNumber(0, 1L << 50),
             "0",
-            "Takes the cluster's objects over from a stopped copy of the cluster whose last ownership epoch has at most this number.");
+            "Takes the cluster's objects over from a stopped copy of the cluster whose last ownership epoch is at most this number.");
     static final ConfigKey<Integer> GC_INTERVAL_MS = new ConfigKey<>(
             "object.store.gc.interval.ms",
             ConfigType.number(100, 86_400_000),

@@ -121,6 +121,10 @@ public final class ConfigReader {
             }
             return;
         }
+        if (key == null && catalog.dynamic().containsKey(name)) {
+            problems.add(errorPrefix + name + " can be set only at run time; remove it, and use `balsa config alter`");
+            return;
+        }
         if (key == null) {
             Optional<String> suggestion = Suggestion.closest(name, keys.keySet());
             problems.add(errorPrefix + "unknown option '" + name + "'"

@@ -27,7 +27,7 @@ public final class TopicOption<T> {
     private static final String FILES = NO_EFFECT + "it tunes the files of Kafka.";
     private static final String TIERED = NO_EFFECT + "a segment is uploaded as soon as it is closed.";
     private static final ConfigType<Integer> GZIP_LEVEL =
-            ConfigType.ofText("1 to 9, or -1", TopicOption::gzipLevel).as(Kind.INT);
+            ConfigType.number(-1, 9).where("1 to 9, or -1", level -> level != 0);
     private static final ConfigType<String> REPLICAS =
             listMatching("PARTITION:BROKER, separated by commas, or *", "[*]|(?:(?:[0-9]++:[0-9]++)?+(?:,|$))*+");
 
@@ -238,13 +238,6 @@ public final class TopicOption<T> {
         var option = new TopicOption<>(new ConfigKey<>(name, type, defaultText, doc), brokerKey);
         DECLARED.add(option);
         return option;
-    }
-
-    private static int gzipLevel(String text) {
-        if (!text.matches("[1-9]|-1")) {
-            throw new IllegalArgumentException("'" + text + "' is invalid");
-        }
-        return Integer.parseInt(text);
     }
 
     /** A list whose value is its text without spaces and repeats. */

@@ -79,6 +79,13 @@ class ConfigReaderTest {
     }
 
     @Test
+    void optionThatExistsOnlyAtRunTimeIsNotCalledUnknown() {
+        var reader = new ConfigReader(BrokerSettings.OPTIONS).overrides(Map.of("object.store.frozen", "true"));
+        String problem = problems(reader).getFirst();
+        assertTrue(problem.contains("only at run time") && problem.contains("balsa config alter"), problem);
+    }
+
+    @Test
     void reportsAllErrorsWithRemedies() throws IOException {
         Path file = directory.resolve("broker.properties");
         Files.writeString(file, "num.partition=2\njournal.files=1\nlistener=9092\nzzz=1\nlog.dir=a\nlog.dir=b\n");
