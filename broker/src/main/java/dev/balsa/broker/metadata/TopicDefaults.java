@@ -132,7 +132,7 @@ public final class TopicDefaults {
 
     /**
      * Returns the part of a default {@code cleanup.policy} that applies to a topic. Tiered topics and those with dead
-     * dead letters must not be compacted, and no controller can reject a default that a broker finds in its file.
+     * letters must not be compacted, and no controller can reject a default that a broker finds in its file.
      */
     public static String cleanupFor(Map<String, String> configs, String byDefault) {
         boolean isExempt = Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()))

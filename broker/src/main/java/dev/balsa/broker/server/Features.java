@@ -8,9 +8,8 @@ import dev.balsa.broker.partition.PartitionFeature;
 import java.util.List;
 
 /**
- * Lists the features of a broker, and the stages in which they join the core. Each feature has one assembly, which is
- * the only class of this package that creates its parts. The last stage, in which features serve clients and peers, is
- * in {@link ApplicationLayer}.
+ * Lists the features of a broker, and the stages in which they join the core. Each feature has one assembly, which
+ * creates its parts. The last stage, in which features serve clients and peers, is in {@link ApplicationLayer}.
  */
 record Features(QueueAssembly queues, TieringAssembly tiering, BackupAssembly backups) {
     /** The options of the core and of all features. */
