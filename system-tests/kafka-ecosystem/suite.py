@@ -22,6 +22,8 @@ SMOKE_TEST = "org.apache.kafka.streams.tests.StreamsSmokeTest"
 PARTITIONS = 3 if IS_LONG else 2
 CONSUMED = {}
 harness.TIMEOUT_SECONDS = 600 if IS_LONG else 240
+# Set before any thread runs: a change of the environment can fail another thread's start of a process.
+os.environ["CONNECT_PORT"] = str(PORT + 60)
 
 
 class CompactingCluster(Cluster):
@@ -220,7 +222,6 @@ def connect(cluster, file):
     """Appends the file to the input, and runs a worker until the copy is complete."""
     with open(WORK / "input.txt", "ab") as text:
         text.write((ROOT / file).read_bytes())
-    os.environ["CONNECT_PORT"] = str(PORT + 60)
     run = Program("Connect", ROOT / "examples/kafka-connect/run", cluster.kafka, "lines", WORK / "input.txt", WORK / "output.txt")
     result = run.finish()[-1]
     check((WORK / "output.txt").read_bytes() == (WORK / "input.txt").read_bytes(), "Connect wrote more after the copy was complete")
