@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -78,9 +79,13 @@ final class Pair {
 
     /** Compares the responses to a random version of the request, and returns Kafka's. */
     JsonObject call(Request request) {
+        return call(request, _ -> true);
+    }
 
+    /** Like {@link #call(Request)}, but repeats the request to Kafka, and only to Kafka, until it is ready. */
+    JsonObject call(Request request, Predicate<JsonObject> isKafkaReady) {
         Request sent = withVersion(request);
-        return compare(sent, kafka.call(sent), balsa.call(sent));
+        return compare(sent, kafka.await(sent, isKafkaReady), balsa.call(sent));
     }
 
     boolean succeeds(Request request) {

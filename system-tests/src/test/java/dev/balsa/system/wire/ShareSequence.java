@@ -41,7 +41,10 @@ final class ShareSequence {
                 .labeled("missing group"));
         String late = pair.name("late");
         awaitAssignment(join(WORKER, topic).with("group_id: %s", late));
-        pair.call(fetch(0, 200).variant("starts at the end", "group_id: %s", late));
+        // Kafka 4.4 omits a partition, without an error, if the wait ends before it has loaded the group's state.
+        pair.call(
+                fetch(0, 200).variant("starts at the end", "group_id: %s", late),
+                fetched -> !Trees.values(fetched, "partition_index").isEmpty());
         pair.call(offsets().variant("unacknowledged", "group_id: %s", late));
         pair.call(acknowledge(-1, 0, ACCEPT).variant("close", "group_id: %s, topics: []", late));
         pair.call(heartbeat(WORKER, -1).with("group_id: %s", late));
