@@ -14,6 +14,7 @@ import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.PeerListener;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,6 +52,11 @@ public interface BrokerPlatform {
      * @param network created by this platform; close it after the host, whose event loops may share its threads
      */
     MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network);
+
+    /** Returns the receiver of the peers' Raft messages, which passes them to the host. */
+    default PeerListener peerListener(MultiRaftHost host) {
+        return host;
+    }
 
     BrokerNetwork network(BrokerSecurity security);
 

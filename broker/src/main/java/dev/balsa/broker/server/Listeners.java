@@ -98,7 +98,8 @@ final class Listeners {
         Endpoint endpoint = settings.peerListener();
         Executor executor = context.threads().calls();
         ServerBuilder<?> builder = context.network().peerListener(endpoint, TransportSettings.DEFAULT, executor);
-        builder.addService(replication.transport.start(context.faults().wrap(replication.host)))
+        var receiver = context.dependencies().platform().peerListener(replication.host);
+        builder.addService(replication.transport.start(context.faults().wrap(receiver)))
                 .addService(node.handOverPeerListener())
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()));

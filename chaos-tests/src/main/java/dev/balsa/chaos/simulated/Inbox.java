@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inbound queue of a stream. Delivers as many messages as were requested, each as an event of the receiving
+ * The inbound queue of a stream. Delivers as many messages as were requested, in events of the receiving
  * process.
  */
 final class Inbox {
@@ -55,8 +55,13 @@ final class Inbox {
         isScheduled = false;
         Runnable end = last;
         if (!waiting.isEmpty() && requested > 0) {
-            requested--;
-            receiver.accept(waiting.remove());
+            // A busy network thread reads all that it may, or a stream would get one message for each turn.
+            do {
+                requested--;
+                byte[] message = waiting.remove();
+                process.cpu().charge(CpuCosts.ofNetworkMessage(message.length));
+                receiver.accept(message);
+            } while (process.cpu().isLimited() && !waiting.isEmpty() && requested > 0);
         } else if (waiting.isEmpty() && end != null) {
             last = null;
             end.run();

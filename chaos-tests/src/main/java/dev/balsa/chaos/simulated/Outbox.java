@@ -19,6 +19,7 @@ final class Outbox {
     }
 
     void onSent(int bytes) {
+        sender.cpu().charge(CpuCosts.ofNetworkMessage(bytes));
         inFlightBytes += bytes;
     }
 

@@ -154,7 +154,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
         outbox.onSent(bytes.length);
         whenBegun(() -> {
             SimulatedServerCall<?, ?> call = Objects.requireNonNull(other);
-            Objects.requireNonNull(connection).toServer(() -> call.onArrived(bytes));
+            Objects.requireNonNull(connection).toServer(bytes.length, () -> call.onArrived(bytes));
         });
     }
 

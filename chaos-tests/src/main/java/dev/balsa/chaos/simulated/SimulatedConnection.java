@@ -19,16 +19,20 @@ final class SimulatedConnection {
     private static final class Pipe {
         private final int from;
         private final int to;
+        private final SimulatedProcess sender;
         private final SimulatedProcess receiver;
+        private final Bottleneck.Flow flow;
         /** Messages that could not be delivered yet, in order. */
         private final ArrayDeque<Runnable> stalled = new ArrayDeque<>();
 
         private long lastArrivalUs;
 
-        Pipe(SimulatedProcess sender, SimulatedProcess receiver) {
+        Pipe(SimulatedNetwork network, SimulatedProcess sender, SimulatedProcess receiver) {
             this.from = sender.host();
             this.to = receiver.host();
+            this.sender = sender;
             this.receiver = receiver;
+            this.flow = network.link(from, to).bottleneck().newFlow();
         }
     }
 
@@ -48,8 +52,8 @@ final class SimulatedConnection {
         this.client = client;
         this.server = server;
         this.keepAliveUs = keepAliveUs;
-        this.up = new Pipe(client, server);
-        this.down = new Pipe(server, client);
+        this.up = new Pipe(network, client, server);
+        this.down = new Pipe(network, server, client);
         network.onOpened(this);
     }
 
@@ -89,21 +93,34 @@ final class SimulatedConnection {
     // ---- sending ------------------------------------------------------------------------------------------------
 
     void toServer(Runnable arrival) {
-        transmit(up, arrival);
+        toServer(0, arrival);
+    }
+
+    void toServer(int payloadBytes, Runnable arrival) {
+        transmit(up, payloadBytes, arrival);
     }
 
     void toClient(Runnable arrival) {
-        transmit(down, arrival);
+        toClient(0, arrival);
     }
 
-    private void transmit(Pipe pipe, Runnable arrival) {
+    void toClient(int payloadBytes, Runnable arrival) {
+        transmit(down, payloadBytes, arrival);
+    }
+
+    private void transmit(Pipe pipe, int payloadBytes, Runnable arrival) {
         if (isClosed) {
             return;
         }
         EventQueue queue = network.world().queue();
-        long arrivesUs = Math.max(pipe.lastArrivalUs + 1, queue.nowUs() + network.latencyUs(pipe.from, pipe.to));
+        long sentUs = queue.nowUs() + pipe.sender.cpu().aheadUs();
+        long arrivesUs = Math.max(pipe.lastArrivalUs + 1, sentUs + network.latencyUs(pipe.from, pipe.to));
         pipe.lastArrivalUs = arrivesUs;
-        queue.at(arrivesUs, () -> arrive(pipe, arrival));
+        queue.at(arrivesUs, () -> {
+            if (!isClosed) {
+                pipe.flow.send(payloadBytes, () -> arrive(pipe, arrival));
+            }
+        });
     }
 
     private void arrive(Pipe pipe, Runnable arrival) {
@@ -225,6 +242,8 @@ final class SimulatedConnection {
 
     private void close() {
         isClosed = true;
+        up.flow.close();
+        down.flow.close();
         network.onClosed(this);
     }
 }

@@ -19,8 +19,17 @@ final class SimulatedLink {
     record Degradation(int delayMs, int jitterMs, int lossPercent, int reorderPercent) {}
 
     private final List<Degradation> degradations = new ArrayList<>();
+    private final Bottleneck bottleneck;
     private int cuts;
     private long cutNumber;
+
+    SimulatedLink(Bottleneck bottleneck) {
+        this.bottleneck = bottleneck;
+    }
+
+    Bottleneck bottleneck() {
+        return bottleneck;
+    }
 
     boolean isCut() {
         return cuts > 0;

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated machine: a disk, a clock and at most one broker process. */
+/** A simulated machine: a disk, a clock, a CPU and at most one broker process. */
 final class SimulatedMachine {
     /** Notified when a broker exits on its own. */
     interface ExitListener {
@@ -98,6 +99,7 @@ final class SimulatedMachine {
     private long watchedVersion = -1;
     private ElectionListener electionListener = (_, _) -> {};
     private int syncDelayMs;
+    private final List<Integer> cpuLimits = new ArrayList<>(List.of(SimulatedCpu.UNLIMITED));
     private int starts;
 
     /** The number of initial controllers, whose ids start at 1. */
@@ -123,6 +125,9 @@ final class SimulatedMachine {
     private boolean hasJournal;
     private boolean isJournalDue;
     private boolean isJournalIdle;
+    private boolean isIterationDue;
+    private boolean hasIterated;
+    private boolean isLoopStuck;
     private boolean isCutPending;
     /** From a power cut until the next successful start, the disk may lack segments that the journal can rebuild. */
     private boolean hasLostPower;
@@ -415,9 +420,13 @@ final class SimulatedMachine {
         halts = new ReplicaHalts();
         isJournalDue = false;
         isJournalIdle = false;
+        isIterationDue = false;
+        hasIterated = false;
+        isLoopStuck = false;
         SimulatedProcess[] made = new SimulatedProcess[1];
         made[0] = new SimulatedProcess(world.queue(), host(), event -> run(made[0], event));
         process = made[0];
+        applyCpuLimits();
         node = null;
         SimulatedThreads workers = new SimulatedThreads(world, made[0]);
         threads = workers;
@@ -441,7 +450,7 @@ final class SimulatedMachine {
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
-                world::nowNanos,
+                self.cpu()::nowNanos,
                 wallClock,
                 seeds::nextLong,
                 new PausingFiles(disk, workers),
@@ -494,7 +503,7 @@ final class SimulatedMachine {
             event.run();
             // The process may have been frozen or killed during a pause of the event.
             if (!disk.isCut() && !self.isDead() && !self.isFrozen()) {
-                drainEventLoop();
+                drainEventLoop(self);
             }
         } catch (PowerCutException cut) {
             world.trace().count(id, "cut", 0);
@@ -561,25 +570,45 @@ final class SimulatedMachine {
         }
     }
 
-    private void drainEventLoop() {
+    private void drainEventLoop(SimulatedProcess self) {
         SimulatedPlatform runsOn = platform;
         MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
         if (loops == null) {
             return;
         }
         disruptions += halts.strike(loops) ? 1 : 0;
-        // Each iteration handles a bounded number of events; the rest run at the same simulated time.
-        for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
-            if (iterations == MAX_ITERATIONS) {
-                throw Invariant.LIVENESS.violation("the event loop of broker " + id + " never becomes idle");
+        if (!self.cpu().isLimited()) {
+            // Each iteration handles a bounded number of events; the rest run at the same simulated time.
+            for (int iterations = 0; !isLoopStuck && loops.iterate(world.nowNanos()); iterations++) {
+                if (iterations == MAX_ITERATIONS) {
+                    throw Invariant.LIVENESS.violation("the event loop of broker " + id + " never becomes idle");
+                }
             }
+        } else if (!hasIterated && !isJournalIdle) {
+            scheduleIteration(self, loops);
         }
+        hasIterated = false;
         halts.watch(loops);
         // An idle journal pass changed nothing, so it cannot have caused new writes.
         if (!isJournalIdle) {
             scheduleJournalWrite();
         }
         isJournalIdle = false;
+    }
+
+    /** Lets the event loop compete with the other threads for the CPU, one iteration at a time. */
+    private void scheduleIteration(SimulatedProcess self, MultiRaftHost loops) {
+        if (isIterationDue) {
+            return;
+        }
+        isIterationDue = true;
+        self.in("balsa-raft", 0, () -> {
+            isIterationDue = false;
+            hasIterated = true;
+            if (!isLoopStuck && loops.iterate(self.cpu().nowNanos())) {
+                scheduleIteration(self, loops);
+            }
+        });
     }
 
     /** Schedules one fsync that makes all writes queued by then durable. */
@@ -596,6 +625,9 @@ final class SimulatedMachine {
                 hasWritten |= store.stepJournal();
             }
             isJournalIdle = !hasWritten;
+            if (hasWritten && process != null) {
+                process.cpu().charge(CpuCosts.JOURNAL_WRITE_NANOS);
+            }
         });
     }
 
@@ -822,6 +854,33 @@ final class SimulatedMachine {
         if (self != null) {
             self.thaw();
         }
+    }
+
+    /** Makes work take time, as on this share of one core. The lowest of several limits applies. */
+    void addCpuLimit(int percent) {
+        cpuLimits.add(percent);
+        applyCpuLimits();
+    }
+
+    void removeCpuLimit(int percent) {
+        cpuLimits.remove(Integer.valueOf(percent));
+        applyCpuLimits();
+    }
+
+    private void applyCpuLimits() {
+        if (process != null) {
+            process.cpu().setSpeed(Collections.min(cpuLimits));
+        }
+    }
+
+    /** Returns the time that the work of the running process has taken. */
+    Duration cpuTime() {
+        return Duration.ofNanos(process == null ? 0 : process.cpu().busyNanos());
+    }
+
+    /** Stops or continues the event loop of the running process. Its other threads keep running. */
+    void setLoopStuck(boolean isStuck) {
+        isLoopStuck = isStuck;
     }
 
     void jumpWallClock(long ms) {

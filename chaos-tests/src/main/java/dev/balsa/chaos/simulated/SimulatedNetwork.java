@@ -50,7 +50,7 @@ final class SimulatedNetwork {
     }
 
     SimulatedLink link(int from, int to) {
-        return links.computeIfAbsent(new Route(from, to), route -> new SimulatedLink());
+        return links.computeIfAbsent(new Route(from, to), route -> new SimulatedLink(new Bottleneck(world.queue())));
     }
 
     long latencyUs(int from, int to) {

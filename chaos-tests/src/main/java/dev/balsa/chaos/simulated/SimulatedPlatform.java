@@ -18,6 +18,7 @@ import dev.balsa.raft.runtime.Halt;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
@@ -154,7 +155,7 @@ final class SimulatedPlatform implements BrokerPlatform {
                         settings.memoryBytes(),
                         RESERVE_BYTES)
                 .withCopyMinLagBytes(settings.copyMinLagBytes());
-        LogDirectories opened = LogDirectories.stepped(files, directories, small, world::nowNanos);
+        LogDirectories opened = LogDirectories.stepped(files, directories, small, process.cpu()::nowNanos);
         logs = opened;
         return opened;
     }
@@ -166,10 +167,10 @@ final class SimulatedPlatform implements BrokerPlatform {
 
     @Override
     public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork brokerNetwork) {
+        var charged = new CpuCosts.Sending(dependencies.transport(), process.cpu());
         HostDependencies filtered = new HostDependencies(
                 dependencies.store(),
-                new ElectionObserver(
-                        new MetadataFilter(dependencies.transport(), network, process.host()), this::onElected),
+                new ElectionObserver(new MetadataFilter(charged, network, process.host()), this::onElected),
                 dependencies.clock(),
                 dependencies.random(),
                 dependencies.blockingIo(),
@@ -179,6 +180,11 @@ final class SimulatedPlatform implements BrokerPlatform {
         made.addHaltListener(halts);
         loops = made;
         return made;
+    }
+
+    @Override
+    public PeerListener peerListener(MultiRaftHost host) {
+        return new CpuCosts.Receiving(host, process.cpu());
     }
 
     private void onElected(RaftGroupId id, int term) {

@@ -15,7 +15,10 @@ final class SimulatedProcess {
         void run(Runnable event);
     }
 
+    private static final String NETWORK_THREAD = "balsa-net";
+
     private final EventQueue queue;
+    private final SimulatedCpu cpu;
     private final int host;
     private final EventRunner runner;
     private List<Runnable> deferred = new ArrayList<>();
@@ -25,6 +28,7 @@ final class SimulatedProcess {
     /** @param host the number of the process's machine */
     SimulatedProcess(EventQueue queue, int host, EventRunner runner) {
         this.queue = queue;
+        this.cpu = new SimulatedCpu(queue);
         this.host = host;
         this.runner = runner;
     }
@@ -38,6 +42,10 @@ final class SimulatedProcess {
         return host;
     }
 
+    SimulatedCpu cpu() {
+        return cpu;
+    }
+
     boolean isFrozen() {
         return isFrozen;
     }
@@ -46,19 +54,26 @@ final class SimulatedProcess {
         return isDead;
     }
 
-    /** Runs an event of this process later, unless it is dead by then. */
+    /** Runs an event on the network thread later, unless the process is dead by then. */
     void in(long delayUs, Runnable event) {
+        in(NETWORK_THREAD, delayUs, event);
+    }
+
+    /** Runs an event on a thread, once the process's clock has advanced by the delay and the thread gets the CPU. */
+    void in(String thread, long delayUs, Runnable event) {
         if (!isDead) {
-            queue.in(delayUs, () -> now(event));
+            queue.in(delayUs == 0 ? 0 : cpu.aheadUs() + delayUs, () -> now(thread, event));
         }
     }
 
-    private void now(Runnable event) {
+    private void now(String thread, Runnable event) {
         if (isDead) {
             return;
         }
         if (isFrozen) {
-            deferred.add(event);
+            deferred.add(() -> in(thread, 0, event));
+        } else if (cpu.isLimited()) {
+            cpu.submit(thread, () -> runner.run(event));
         } else {
             runner.run(event);
         }
@@ -66,17 +81,20 @@ final class SimulatedProcess {
 
     void freeze() {
         isFrozen = true;
+        cpu.suspend();
     }
 
     void thaw() {
         isFrozen = false;
         List<Runnable> waiting = deferred;
         deferred = new ArrayList<>();
-        waiting.forEach(event -> in(0, event));
+        waiting.forEach(Runnable::run);
+        cpu.resume();
     }
 
     void die() {
         isDead = true;
+        cpu.dropTasks();
         deferred = new ArrayList<>();
     }
 }

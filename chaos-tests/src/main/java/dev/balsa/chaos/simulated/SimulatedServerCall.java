@@ -151,7 +151,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
             throw new UncheckedIOException(e);
         }
         outbox.onSent(bytes.length);
-        connection.toClient(() -> other.onArrived(bytes));
+        connection.toClient(bytes.length, () -> other.onArrived(bytes));
     }
 
     @Override

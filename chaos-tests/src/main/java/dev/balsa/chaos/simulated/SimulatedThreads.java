@@ -78,7 +78,7 @@ final class SimulatedThreads {
     }
 
     Worker worker(String name) {
-        return (delayUs, work) -> process.in(delayUs, () -> onDue(new Task(name, work)));
+        return (delayUs, work) -> process.in(name, delayUs, () -> onDue(new Task(name, work)));
     }
 
     /** Ends pausing, and runs an event once no task is paused. */

@@ -18,6 +18,7 @@ public final class ScriptedBroker {
     private final ScriptedCluster cluster;
     private final SimulatedMachine machine;
     private final BlockingClient client;
+    private Runnable liftCpuLimit = () -> {};
     private boolean mayExit;
     private @Nullable String exitReason;
 
@@ -104,6 +105,27 @@ public final class ScriptedBroker {
 
     public void thaw() {
         machine.thaw();
+    }
+
+    /** Makes the broker's work take time, as on this share of one core, at once and for later starts. */
+    public void limitCpu(int percent) {
+        removeCpuLimit();
+        machine.addCpuLimit(percent);
+        liftCpuLimit = () -> machine.removeCpuLimit(percent);
+    }
+
+    public void removeCpuLimit() {
+        liftCpuLimit.run();
+    }
+
+    /** Returns the time for which the running process has kept its limited CPU busy. */
+    public Duration cpuTime() {
+        return machine.cpuTime();
+    }
+
+    /** Stops or continues the event loop, while the network and the other threads keep running. */
+    public void setLoopStuck(boolean isStuck) {
+        machine.setLoopStuck(isStuck);
     }
 
     /** Cuts the power during one of the next disk operations, and waits for that. Unsynced data may be lost. */

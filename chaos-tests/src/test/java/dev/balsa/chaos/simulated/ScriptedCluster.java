@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.server.BrokerLogging;
+import dev.balsa.chaos.DiscardedHistory;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Reached;
+import dev.balsa.chaos.workload.Flooder;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Trace;
@@ -36,6 +39,8 @@ public final class ScriptedCluster {
     private final SimulatedNetwork network;
     private final Bucket bucket;
     private final List<ScriptedBroker> brokers = new ArrayList<>();
+    private final List<SimulatedClientProcess> floods = new ArrayList<>();
+    private int elections;
     private int otherClusters;
 
     /** Configures brokers 1 to {@code size}, of which the first {@code controllers} are controllers. Starts none. */
@@ -57,6 +62,7 @@ public final class ScriptedCluster {
                     id,
                     controllers,
                     (exited, reason) -> broker(exited.id()).onExit(reason));
+            machine.watchElections((_, _) -> elections++);
             brokers.add(new ScriptedBroker(this, machine, new BlockingChannel(network, machine.host())));
         }
         // Scenarios choose their faults by which broker leads, so a leadership must not move by itself.
@@ -182,17 +188,47 @@ public final class ScriptedCluster {
         network.link(from, to).add(new SimulatedLink.Degradation(Math.toIntExact(delay.toMillis()), 0, 0, 0));
     }
 
-    /** Ends all network partitions and delays. */
+    /** Limits the rate from one broker to another until {@link #heal}. Their connections share it equally. */
+    public void limitRate(int from, int to, int kilobitsPerSecond) {
+        network.link(from, to).bottleneck().addLimit(kilobitsPerSecond);
+    }
+
+    /** Ends all network partitions, delays and rate limits. */
     public void heal() {
         for (ScriptedBroker from : brokers) {
             for (ScriptedBroker to : brokers) {
                 SimulatedLink link = network.link(from.id(), to.id());
                 link.removeDegradations();
+                link.bottleneck().removeLimits();
                 while (link.isCut()) {
                     network.heal(from.id(), to.id());
                 }
             }
         }
+    }
+
+    // ---- load ----
+
+    /** Starts a producer that offers records to the topic's partitions whenever the time advances. */
+    public Flooder flood(String topic, int partitions, int recordsPerSecond, int recordBytes) {
+        WorkloadContext workload = WorkloadContext.of(new DiscardedHistory(), topic, partitions, "");
+        List<Integer> ids = brokers.stream().map(ScriptedBroker::id).toList();
+        var process = new SimulatedClientProcess(
+                new SimulatedClientContext(world, network, workload, ids), Hosts.FIRST_CLIENT + floods.size());
+        Flooder flooder = new Flooder(process, workload, recordsPerSecond, recordBytes);
+        process.start(flooder, () -> 0);
+        floods.add(process);
+        return flooder;
+    }
+
+    /** Lets the floods send nothing more. */
+    public void stopFloods() {
+        floods.forEach(SimulatedClientProcess::stop);
+    }
+
+    /** Returns how many elections replicas of any Raft group have won, including leadership transfers. */
+    public int elections() {
+        return elections;
     }
 
     // ---- time ----

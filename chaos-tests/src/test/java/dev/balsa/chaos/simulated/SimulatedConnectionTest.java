@@ -39,6 +39,23 @@ class SimulatedConnectionTest {
     }
 
     @Test
+    void connectionsShareTheRateOfTheirLink() {
+        network.link(CLIENT_HOST, SERVER_HOST).bottleneck().addLimit(/* kilobitsPerSecond= */ 800);
+        SimulatedConnection other = new SimulatedConnection(network, client, server, KEEP_ALIVE_US);
+        connection.toServer(300_000, () -> arrived.add("large"));
+        connection.toServer(() -> arrived.add("behind"));
+        other.toServer(100_000, () -> arrived.add("beside"));
+        advance(1_950_000);
+        assertEquals(List.of(), arrived);
+        advance(100_000);
+        assertEquals(List.of("beside"), arrived);
+        advance(1_900_000);
+        assertEquals(List.of("beside"), arrived);
+        advance(100_000);
+        assertEquals(List.of("beside", "large", "behind"), arrived);
+    }
+
+    @Test
     void rebootedMachineResetsOldConnections() {
         losePower();
         network.onPowerRestored(SERVER_HOST);

@@ -3,10 +3,9 @@ package dev.balsa.chaos.workload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.chaos.DiscardedHistory;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.Record;
@@ -24,17 +23,7 @@ class CutLedgerTest {
     private static final Map<String, PartitionContents> WHOLE = topic(one(1, true), one(2, true));
     private static final Map<String, PartitionContents> ABORTED = topic(one(1, false), one(2, false));
 
-    private static final class Discarding implements HistoryRecorder {
-        @Override
-        public long invoked(int process, Request request) {
-            return 0;
-        }
-
-        @Override
-        public void event(HistoryEvent event) {}
-    }
-
-    private final CutLedger ledger = new CutLedger(new Discarding(), () -> 100, new Rollbacks(), new Coverage());
+    private final CutLedger ledger = new CutLedger(new DiscardedHistory(), () -> 100, new Rollbacks(), new Coverage());
 
     CutLedgerTest() {
         Response sent = new Response.Sent(AckLevel.ALL, 1, new long[] {0});

@@ -1,0 +1,18 @@
+package dev.balsa.chaos;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.HistoryRecorder;
+import dev.balsa.chaos.history.Request;
+
+/** Numbers operations, and records nothing. */
+public final class DiscardedHistory implements HistoryRecorder {
+    private long operations;
+
+    @Override
+    public long invoked(int process, Request request) {
+        return operations++;
+    }
+
+    @Override
+    public void event(HistoryEvent event) {}
+}
