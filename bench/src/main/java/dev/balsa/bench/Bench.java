@@ -7,18 +7,21 @@ import dev.balsa.bench.compare.WideConsumer;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
 import dev.balsa.bench.growth.Ageing;
 import dev.balsa.bench.growth.IdleState;
+import dev.balsa.bench.overload.Overload;
 import dev.balsa.bench.queue.OrderedWorkers;
 import dev.balsa.bench.queue.ShareConsumers;
 import dev.balsa.bench.scenario.Builds;
 import dev.balsa.bench.scenario.Compaction;
 import dev.balsa.bench.scenario.Density;
 import dev.balsa.bench.scenario.LeaderKills;
+import dev.balsa.bench.scenario.LoadedFailover;
 import dev.balsa.bench.scenario.MetricsCost;
 import dev.balsa.bench.scenario.Move;
 import dev.balsa.bench.scenario.Operations;
 import dev.balsa.bench.scenario.Restart;
 import dev.balsa.bench.scenario.Scaling;
 import dev.balsa.bench.scenario.Search;
+import dev.balsa.bench.scenario.SmallWrites;
 import dev.balsa.bench.scenario.Survival;
 import dev.balsa.bench.scenario.Syncs;
 import dev.balsa.bench.scenario.TestClusterCost;
@@ -44,6 +47,9 @@ import picocli.CommandLine.Option;
             Comparison.class,
             ClientRun.class,
             LeaderKills.class,
+            LoadedFailover.class,
+            Overload.class,
+            SmallWrites.class,
             Operations.class,
             Restart.class,
             TestClusterCost.class,

@@ -10,19 +10,30 @@ import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.proto.v1.ReplicaStatus;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The brokers of a Balsa distribution, as its {@code balsa up} starts them. */
 public final class BalsaCluster implements LogCluster {
     /** The option that makes a local cluster write its journal as a production cluster does. */
     public static final String PREALLOCATED_JOURNAL = "journal.preallocate=true";
+
+    /** From a broker's client port, as {@code balsa up} assigns them. */
+    private static final int HTTP_PORT_OFFSET = 200;
 
     private final ProcessCluster processes;
     private @Nullable Certificates certificates;
@@ -135,6 +146,40 @@ public final class BalsaCluster implements LogCluster {
     @Override
     public int controller() {
         return admin().describeCluster().controller();
+    }
+
+    @Override
+    public Elections elections(IntPredicate isCounted) {
+        Map<Boolean, Long> byWon = IntStream.rangeClosed(1, processes.brokers())
+                .filter(isCounted)
+                .mapToObj(this::metrics)
+                .flatMap(String::lines)
+                .filter(line -> line.startsWith("balsa_raft_elections_total"))
+                .collect(Collectors.toMap(
+                        line -> line.contains("\"won\""),
+                        line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))),
+                        Long::sum));
+        return new Elections(
+                Objects.requireNonNull(byWon.get(true), "the brokers have no metric of elections"),
+                byWon.getOrDefault(false, 0L));
+    }
+
+    /** Returns a broker's metrics in Prometheus's text format. */
+    public String metrics(int broker) {
+        int port = URI.create("tcp://" + processes.endpoint(broker)).getPort() + HTTP_PORT_OFFSET;
+        try (InputStream body = URI.create("http://127.0.0.1:" + port + "/metrics")
+                .toURL()
+                .openConnection(Proxy.NO_PROXY)
+                .getInputStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void describe() {
+        admin().describeCluster();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.balsa.bench.cluster;
 
+import dev.balsa.bench.runner.Report;
 import dev.balsa.bench.runner.Runner;
 import dev.balsa.bench.runner.Scenario;
 import dev.balsa.bench.runner.Trial;
@@ -43,7 +44,11 @@ public abstract class ClusterScenario extends Scenario {
             }
         }
         runner.alternate("", subjects, this::measure);
+        publish(runner.report());
     }
+
+    /** Runs after the last trial. */
+    protected void publish(Report report) throws IOException {}
 
     /** Returns three unstarted brokers of the trial's subject, which must be Balsa. */
     protected static BalsaCluster balsa(Trial trial, String... configs) throws IOException {

@@ -12,10 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +48,7 @@ public final class KafkaCluster implements LogCluster {
     private final List<String> jvmOptions;
     private final ChildProcesses processes;
     private @Nullable Certificates certificates;
+    private @Nullable Admin describer;
 
     /** @param configs additional broker options, each as {@code key=value} */
     public KafkaCluster(Path directory, int brokers, List<String> configs) throws IOException {
@@ -66,12 +72,22 @@ public final class KafkaCluster implements LogCluster {
     @Override
     public void start() throws IOException {
         String clusterId = Uuid.randomUuid().toString();
+        List<Process> formats = new ArrayList<>();
         for (int broker = 1; broker <= brokers; broker++) {
             Runner.delete(home(broker));
             Files.write(Files.createDirectories(home(broker)).resolve("server.properties"), configuration(broker));
-            Process format =
-                    java(broker, "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", "server.properties");
-            if (format.onExit().join().exitValue() != 0) {
+            formats.add(java(
+                    broker,
+                    "-XX:TieredStopAtLevel=1",
+                    "kafka.tools.StorageTool",
+                    "format",
+                    "-t",
+                    clusterId,
+                    "-c",
+                    "server.properties"));
+        }
+        for (int broker = 1; broker <= brokers; broker++) {
+            if (formats.get(broker - 1).onExit().join().exitValue() != 0) {
                 throw new IOException("Kafka's storage cannot be formatted; see the log in " + home(broker));
             }
         }
@@ -179,6 +195,34 @@ public final class KafkaCluster implements LogCluster {
         return call(admin -> admin.describeMetadataQuorum().quorumInfo().get().leaderId());
     }
 
+    /** Sums the leader epochs, which the admin client reveals only with offsets. */
+    @Override
+    public Elections elections(IntPredicate isCounted) {
+        AtomicLong epochs = new AtomicLong();
+        await("a response from every leader", admin -> {
+            Map<TopicPartition, OffsetSpec> all = new HashMap<>();
+            for (String topic : admin.listTopics(new ListTopicsOptions().listInternal(true))
+                    .names()
+                    .get()) {
+                partitions(admin, topic)
+                        .forEach(one -> all.put(new TopicPartition(topic, one.partition()), OffsetSpec.latest()));
+            }
+            epochs.set(admin.listOffsets(all).all().get().values().stream()
+                    .mapToLong(offset -> offset.leaderEpoch().orElseThrow())
+                    .sum());
+            return true;
+        });
+        return new Elections(epochs.get(), 0);
+    }
+
+    @Override
+    public void describe() throws Exception {
+        if (describer == null) {
+            describer = admin();
+        }
+        describer.describeCluster().nodes().get();
+    }
+
     @Override
     public void awaitRecovery(int broker, String topic) {
         await("replicas in sync", admin -> seesAllBrokers(admin) && isInSync(admin, topic));
@@ -233,6 +277,9 @@ public final class KafkaCluster implements LogCluster {
 
     @Override
     public void close() {
+        if (describer != null) {
+            describer.close(Duration.ZERO);
+        }
         processes.close();
     }
 }

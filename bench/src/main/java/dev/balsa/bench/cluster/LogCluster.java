@@ -3,6 +3,7 @@ package dev.balsa.bench.cluster;
 import dev.balsa.bench.runner.Machine;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /** Balsa or Kafka: a cluster whose leaders can be found and killed. */
 public interface LogCluster extends Cluster {
@@ -14,6 +15,17 @@ public interface LogCluster extends Cluster {
 
     /** Returns the active controller, or -1. */
     int controller() throws Exception;
+
+    /**
+     * Counts the elections so far, including those of internal topics.
+     *
+     * @param isCounted selects running brokers. Balsa counts their candidacies since they started. Kafka has only a
+     *     count for the cluster, and waits until every leader responds.
+     */
+    Elections elections(IntPredicate isCounted) throws Exception;
+
+    /** Asks for Balsa's health report or for Kafka's list of brokers, and waits for the response. */
+    void describe() throws Exception;
 
     ProcessHandle process(int broker) throws IOException;
 

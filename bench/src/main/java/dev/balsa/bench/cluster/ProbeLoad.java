@@ -132,6 +132,11 @@ public final class ProbeLoad implements AutoCloseable {
         return latencies.getIntervalHistogram();
     }
 
+    /** Returns the latencies, in nanoseconds, since the last call of this method or of {@link #latenciesDuring}. */
+    public Histogram takeLatencies() {
+        return latencies.getIntervalHistogram();
+    }
+
     /** Returns the number of failed records. */
     public long failures() {
         return failures.get();

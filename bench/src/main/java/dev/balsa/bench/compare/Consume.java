@@ -34,6 +34,9 @@ public final class Consume extends ClusterScenario {
     @Option(names = "--seconds", paramLabel = "SECONDS", description = "The length of each measurement.")
     private double seconds = 6;
 
+    @Option(names = "--clients", split = ",", paramLabel = "CLIENT", description = "Any of ${COMPLETION-CANDIDATES}.")
+    private List<Client> clients = List.of(Client.values());
+
     public Consume() {
         super(1);
     }
@@ -53,7 +56,7 @@ public final class Consume extends ClusterScenario {
         try (LogCluster cluster = cluster(trial)) {
             cluster.start();
             fill(cluster, records);
-            for (Client client : isKafka ? List.of(Client.KAFKA) : List.of(Client.values())) {
+            for (Client client : isKafka ? List.of(Client.KAFKA) : clients) {
                 List<String> arguments = ClientRun.arguments(cluster, client, Load.READ, TOPIC, warmUpSeconds, seconds);
                 arguments.add("--stored-records=" + records);
                 String label = client == Client.BALSA ? "Balsa client: " : "Kafka client: ";

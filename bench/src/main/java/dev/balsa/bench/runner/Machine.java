@@ -44,13 +44,10 @@ public final class Machine {
 
     /** @throws UncheckedIOException if a process has ended */
     public static Usage usage(List<Long> pids) {
-        long cpuTicks = 0;
+        double cpuSeconds = 0;
         long writtenBytes = 0;
         for (long pid : pids) {
-            String stat = read(pid + "/stat");
-            // The parenthesized command name may contain spaces.
-            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-            cpuTicks += Long.parseLong(fields[USER_FIELD]) + Long.parseLong(fields[SYSTEM_FIELD]);
+            cpuSeconds += parseCpuSeconds(read(pid + "/stat"));
             // Not every kernel has I/O accounting.
             writtenBytes += Files.exists(Path.of("/proc/self/io")) ? number(pid + "/io", "write_bytes:") : 0;
         }
@@ -58,7 +55,14 @@ public final class Machine {
         long ticks = Arrays.stream(columns, 1, STOLEN_COLUMN + 1)
                 .mapToLong(Long::parseLong)
                 .sum();
-        return new Usage(cpuTicks / TICKS_PER_SECOND, writtenBytes, ticks, Long.parseLong(columns[STOLEN_COLUMN]));
+        return new Usage(cpuSeconds, writtenBytes, ticks, Long.parseLong(columns[STOLEN_COLUMN]));
+    }
+
+    /** @param stat the content of the {@code stat} file of a process or thread */
+    static double parseCpuSeconds(String stat) {
+        // The parenthesized command name may contain spaces.
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return (Long.parseLong(fields[USER_FIELD]) + Long.parseLong(fields[SYSTEM_FIELD])) / TICKS_PER_SECOND;
     }
 
     public static double cpuSeconds(List<Long> pids) {
@@ -150,7 +154,7 @@ public final class Machine {
                 .sum();
     }
 
-    private static String read(String file) {
+    static String read(String file) {
         try {
             return Files.readString(Path.of("/proc", file));
         } catch (IOException e) {

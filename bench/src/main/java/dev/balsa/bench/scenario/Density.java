@@ -126,9 +126,8 @@ public final class Density extends ClusterScenario {
                 .sum();
     }
 
-    /** The active topic is one from the middle, so that no order of elections favors it. */
     private static void failOver(Trial trial, LogCluster cluster, Topics topics) throws IOException {
-        String topic = topics.names().get((topics.names().size() - 1) / 2);
+        String topic = topics.middle();
         try (ProbeLoad load = ProbeLoad.paced(cluster.producer(), topic, topics.partitionsEach(), INTERVAL)) {
             trial.pause(15);
             load.awaitAcknowledgedAfter(System.nanoTime());

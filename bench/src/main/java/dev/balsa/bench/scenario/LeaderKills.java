@@ -42,6 +42,9 @@ public final class LeaderKills extends ClusterScenario {
     @Option(names = "--kills", paramLabel = "N", description = "Kills per trial.")
     private int kills = 100;
 
+    @Option(names = "--freeze-every", paramLabel = "N", description = "Add a freeze after every N kills.")
+    private int freezeEvery = 10;
+
     @Option(names = "--minutes", paramLabel = "N", description = "Ends a trial early.")
     private int minutes = 60;
 
@@ -69,6 +72,7 @@ public final class LeaderKills extends ClusterScenario {
 
     @Override
     protected void measure(Trial trial) throws Exception {
+        require(freezeEvery > 0, "--freeze-every must be positive");
         try (LogCluster cluster = cluster(trial, ProcessCluster.NO_LEADER_BALANCING)) {
             cluster.start();
             cluster.createTopic(TOPIC, PARTITIONS, Map.of());
@@ -78,7 +82,7 @@ public final class LeaderKills extends ClusterScenario {
                     ProbeLoad.sequential(client.producer(cluster.clientOptions(client)), TOPIC, PARTITIONS)) {
                 trial.pause(warmUpSeconds);
                 load.awaitAcknowledgedAfter(System.nanoTime());
-                new Series(trial, cluster, load).run(kills, minutes);
+                new Series(trial, cluster, load).run(kills, freezeEvery, minutes);
             }
         }
     }
@@ -96,7 +100,7 @@ public final class LeaderKills extends ClusterScenario {
             this.load = load;
         }
 
-        void run(int kills, int minutes) throws Exception {
+        void run(int kills, int freezeEvery, int minutes) throws Exception {
             long startNanos = System.nanoTime();
             for (int number = 0; number < kills && Await.secondsSince(startNanos) < 60.0 * minutes; number++) {
                 if (number % 10 == 4) {
@@ -105,7 +109,7 @@ public final class LeaderKills extends ClusterScenario {
                     collect("No fault", _ -> false);
                 }
                 inject(number % 4 == 3 ? elected(cluster::controller) : leaderOf(number % PARTITIONS), false);
-                if (number % 10 == 9) {
+                if ((number + 1) % freezeEvery == 0) {
                     inject(leaderOf(number % PARTITIONS), true);
                 }
             }

@@ -8,11 +8,6 @@ import dev.balsa.bench.runner.Runner;
 import dev.balsa.bench.runner.Scenario;
 import dev.balsa.bench.runner.Trial;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.Proxy;
-import java.net.URI;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -31,9 +26,6 @@ import picocli.CommandLine.Option;
         })
 public final class MetricsCost extends Scenario {
     private static final String WITHOUT = "Without metrics";
-
-    /** From a broker's client port, as {@code balsa up} assigns them. */
-    private static final int HTTP_PORT_OFFSET = 200;
 
     @Option(names = "--records", paramLabel = "N")
     private int records = 1_000_000;
@@ -81,16 +73,7 @@ public final class MetricsCost extends Scenario {
 
     private static void scrape(BalsaCluster cluster) {
         for (int broker = 1; broker <= Cluster.BROKERS; broker++) {
-            int port =
-                    URI.create("tcp://" + cluster.processes().endpoint(broker)).getPort() + HTTP_PORT_OFFSET;
-            try (InputStream body = URI.create("http://127.0.0.1:" + port + "/metrics")
-                    .toURL()
-                    .openConnection(Proxy.NO_PROXY)
-                    .getInputStream()) {
-                body.transferTo(OutputStream.nullOutputStream());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            cluster.metrics(broker);
         }
     }
 }

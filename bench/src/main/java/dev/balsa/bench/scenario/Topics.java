@@ -20,6 +20,11 @@ record Topics(List<String> names, int partitionsEach) {
                 each);
     }
 
+    /** Returns a topic that no order of elections favors. */
+    String middle() {
+        return names.get((names.size() - 1) / 2);
+    }
+
     int partitions() {
         return names.size() * partitionsEach;
     }
