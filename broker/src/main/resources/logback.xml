@@ -24,6 +24,8 @@
   <!-- Independent of BALSA_LOG_LEVEL. -->
   <logger name="balsa.audit" level="INFO"/>
 
+  <!-- At debug, a line for each change of a replica's role, which the chaos harness reads. -->
+  <logger name="dev.balsa.raft.runtime.HostedGroup" level="${BALSA_REPLICA_LOG_LEVEL:-INHERITED}"/>
   <!-- The clients of the kafka and queues workloads would log every fault, so `balsa chaos` turns them off. -->
   <logger name="org.apache.kafka" level="${BALSA_KAFKA_CLIENT_LOG_LEVEL:-ERROR}"/>
   <logger name="dev.balsa.client.queue" level="${BALSA_QUEUE_WORKER_LOG_LEVEL:-INHERITED}"/>

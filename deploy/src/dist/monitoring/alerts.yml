@@ -129,6 +129,14 @@ groups:
           summary: 'A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           description: 'Replace the files. The node reloads them without a restart.'
 
+      - alert: BalsaOverloaded
+        expr: balsa_overloaded == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is overloaded, so its clients wait longer.'
+          description: 'Run `balsa cluster health`, which names the cause and says whether the whole cluster is overloaded.'
+
       - alert: BalsaBrokerSlow
         expr: balsa_slow == 1
         for: 1m

@@ -53,18 +53,18 @@ public interface LogDirectory {
 
     StoreStats stats();
 
-    /**
-     * The smoothed journal fsync latency, or the age of the fsync in flight if greater. A broker with a slow disk
-     * should shed leadership.
-     */
+    /** The smoothed journal fsync latency, or the age of the fsync in flight if greater. */
     long syncNanos();
+
+    /** The duration of the last journal fsync or {@link #probeSync}, or the age of the one in flight if greater. */
+    long latestSyncNanos();
 
     SyncTimes syncTimes();
 
-    /** Whether the last few fsyncs were all slow. Replicas then give up their leaderships. */
+    /** Whether the last few fsyncs were all slow. */
     boolean hasSlowSyncs();
 
-    /** Makes the replicas behave as on a slow disk, for as long as the broker is slow for any reason. */
+    /** Makes the replicas decline leadership transfers, for as long as the broker is slower than its peers. */
     void setBrokerSlow(boolean isSlow);
 
     /**

@@ -149,6 +149,7 @@ public enum Metric {
     CERTIFICATE_REMAINING_SECONDS(
             Type.GAUGE, "Time until the first of this node's certificates expires. +Inf without TLS."),
     SLOW(Type.GAUGE, "1 while this broker leaves its leaderships to others, because its disk or event loops are slow."),
+    OVERLOADED(Type.GAUGE, "1 while this broker has not kept up with its work for about 10 s or longer."),
     DISK_FULL_IN_SECONDS(
             Type.GAUGE,
             "Time until a data directory is full at the rate of the last half hour. +Inf if none is filling up."),

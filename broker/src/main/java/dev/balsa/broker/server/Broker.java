@@ -252,7 +252,7 @@ public final class Broker implements AutoCloseable {
                             if (!closed) {
                                 tick.run();
                                 long nextMs = nextTickMs();
-                                control.conditions.deferTick(nextMs - TICK_INTERVAL_MS);
+                                control.load.expectTickIn(nextMs);
                                 scheduleTick(tick, nextMs);
                             }
                         }),
@@ -263,12 +263,16 @@ public final class Broker implements AutoCloseable {
     private long nextTickMs() {
         // An observer of the metadata log never quiesces.
         int observers = machines.controllerVoters().contains(context.storage().self()) ? 0 : 1;
-        boolean isIdle = replication.host.awakeReplicas() <= observers && isReady() && control.conditions.isIdle();
+        boolean isIdle = replication.host.awakeReplicas() <= observers
+                && isReady()
+                && control.conditions.isIdle()
+                && control.load.isIdle();
         long sleepMs = isIdle ? TimeUnit.NANOSECONDS.toMillis(control.session.sleepNanos()) + 1 : 0;
         return Math.clamp(sleepMs, TICK_INTERVAL_MS, MAX_IDLE_TICK_INTERVAL_MS);
     }
 
     private void tick() {
+        control.load.tick();
         control.disk.poll();
         control.conditions.tick();
         control.session.tick();
@@ -276,6 +280,7 @@ public final class Broker implements AutoCloseable {
         if (ready) {
             replication.elections.expectNewGroupsFrom(metadata.image().nextGroupId());
         }
+        replication.electionLog.poll();
         stores.tick(machines.controller, metadata.image());
         machines.tick(control.controller, ready);
         features.tick();

@@ -12,6 +12,7 @@ import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.HealthPeers;
+import dev.balsa.broker.cluster.health.LoadMonitor;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
@@ -27,7 +28,9 @@ import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.replication.reassignment.Successors;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
@@ -54,6 +57,7 @@ final class ControlPlane {
     final FetchSessions fetchSessions;
     final ConnectionBudget connections;
     final ConditionMonitor conditions;
+    final LoadMonitor load;
     final BrokerSession session;
     final HealthChecker health;
     final LogStartPoller logStarts;
@@ -126,10 +130,10 @@ final class ControlPlane {
                         () -> tls == null
                                 ? OptionalLong.empty()
                                 : OptionalLong.of(tls.remainingValidity().toMillis()),
-                        replication.host::probeLoops,
                         replication.host::wakeListeners),
                 clock);
 
+        load = loadMonitor(context, metadata, replication, peers.control, machines.successors);
         var local = new ControllerPeers.Local(
                 identity.brokerId(),
                 machines.controller,
@@ -166,8 +170,9 @@ final class ControlPlane {
                 reports,
                 replication.host::wakeListeners);
         var objectStore = new ObjectStoreHealth(context.objects(), monitors.storeUsers);
-        monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, objectStore));
+        monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, load, objectStore));
         monitors.metrics.add(new ConditionMetrics(conditions::conditions));
+        monitors.metrics.add(load);
         monitors.metrics.add(new ObjectStoreMetrics(context.brokerId(), objectStore));
         var sources = new BrokerInspector.Sources(
                 storage.self(),
@@ -213,10 +218,28 @@ final class ControlPlane {
 
         machines.halts.rebuildWith(new RebuildPeers(storage.self(), peers.control));
         controller.serve(peers.handlers);
+        load.serve(peers.handlers);
         HealthPeers.serve(peers.handlers, inspector);
         RebuildPeers.serve(peers.handlers, replication.host);
         RecoveryPeers.serve(peers.handlers, localRecovery, detector.startId());
         RepairPeers.serve(peers.handlers, storage.logs());
+    }
+
+    private static LoadMonitor loadMonitor(
+            BrokerContext context,
+            MetadataSource metadata,
+            Replication replication,
+            PeerCalls peers,
+            Successors successors) {
+        var sources = new LoadMonitor.Sources(
+                context.brokerId(),
+                metadata,
+                context.storage().logs().directories(),
+                context.monitors().overloadSignals,
+                replication.host::probeLoops,
+                replication.host::wakeListeners,
+                replication.transport::isConnected);
+        return new LoadMonitor(sources, peers, successors, context.clock());
     }
 
     private static ConnectionBudget connectionBudget(BrokerContext context, MetadataSource metadata)

@@ -12,6 +12,7 @@ import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.broker.peer.transport.PeerIdentity;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.replication.leadership.ElectionHistory;
+import dev.balsa.broker.replication.leadership.ElectionLog;
 import dev.balsa.broker.replication.leadership.InSyncAnnouncer;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.replication.reassignment.MoveThrottle;
@@ -30,6 +31,7 @@ final class Replication {
 
     final LeadershipTable leaderships;
     final ElectionHistory elections;
+    final ElectionLog electionLog;
     final ClusterAddresses addresses;
     final GrpcPeerTransport transport;
     final MultiRaftHost host;
@@ -45,6 +47,7 @@ final class Replication {
         leaderships = new LeadershipTable(context.brokerId(), MAX_KNOWN_GROUPS);
         elections = new ElectionHistory(leaderships, context.wallClock(), MAX_ELECTIONS);
         leaderships.addListener(elections::onChange);
+        electionLog = new ElectionLog(elections, metadata::image, context.clock());
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         transport =

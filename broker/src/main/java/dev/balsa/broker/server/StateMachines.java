@@ -47,6 +47,7 @@ import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.replication.reassignment.ControllerVoters;
 import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
+import dev.balsa.broker.replication.reassignment.Successors;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.common.error.ErrorReason;
@@ -65,6 +66,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /** Starts and owns everything that runs on Raft groups: partitions, coordinators and the controller. */
 final class StateMachines {
+    final Successors successors = new Successors();
     final MetadataBarrier metadataBarrier;
     final TopicDefaultsCache topicDefaults;
 
@@ -114,7 +116,7 @@ final class StateMachines {
                 context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
         partitionStates = new StoredPartitionStates(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
-        reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
+        reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay(), successors);
         cleaner = startCleaner();
         HeapBudget heap = context.heap();
         meter = new HeapMeter(heap, storage.logs());
@@ -217,7 +219,7 @@ final class StateMachines {
 
     ControllerVoters targetControllers() {
         return new ControllerVoters(
-                storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
+                storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata, successors);
     }
 
     private PartitionDependencies partitionDependencies(Replication replication, Features features) {

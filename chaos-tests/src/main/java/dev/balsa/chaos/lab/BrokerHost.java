@@ -268,6 +268,7 @@ public final class BrokerHost implements AutoCloseable {
         // The harness reads the log, so the brokers must not inherit settings that hide or move its lines.
         Map<String, String> variables = new HashMap<>(environment);
         variables.put("BALSA_LOG_LEVEL", "debug".equalsIgnoreCase(System.getenv("BALSA_LOG_LEVEL")) ? "debug" : "info");
+        variables.put("BALSA_REPLICA_LOG_LEVEL", "debug");
         variables.put("BALSA_LOG_FORMAT", "text");
         variables.put(BrokerLogging.FILE_VARIABLE, "");
         BrokerLog log = BrokerLog.fromEndOf(log());

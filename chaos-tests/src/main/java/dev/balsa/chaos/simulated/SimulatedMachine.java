@@ -622,7 +622,7 @@ final class SimulatedMachine {
             isJournalDue = false;
             boolean hasWritten = false;
             for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
-                hasWritten |= store.stepJournal();
+                hasWritten |= store.stepJournal(1_000_000L * syncDelayMs);
             }
             isJournalIdle = !hasWritten;
             if (hasWritten && process != null) {

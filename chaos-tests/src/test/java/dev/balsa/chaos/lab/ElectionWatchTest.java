@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Every leader named in any server log is recorded in the history, once per term. */
 class ElectionWatchTest {
-    private static final String PREFIX = "2026-01-31T12:00:00.000Z INFO  [balsa-loop-0] HostedGroup - ";
+    private static final String PREFIX = "2026-01-31T12:00:00.000Z DEBUG [balsa-loop-0] HostedGroup - ";
 
     @TempDir
     private Path directory;

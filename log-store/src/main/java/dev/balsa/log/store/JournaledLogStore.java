@@ -434,7 +434,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 case READ_ONLY -> capacityWhenFull(priority);
                 case FAILED -> DiskState.Capacity.FULL;
             };
-            boolean isSlow = isBrokerSlow || syncs.isSlow();
+            boolean isSlow = isBrokerSlow;
             return capacity == DiskState.Capacity.AVAILABLE && !isSlow
                     ? DiskState.HEALTHY
                     : new DiskState(
@@ -642,6 +642,11 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     }
 
     @Override
+    public long latestSyncNanos() {
+        return syncs.latestNanos();
+    }
+
+    @Override
     public boolean hasSlowSyncs() {
         return syncs.isSlow();
     }
@@ -698,6 +703,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     /** Writes at most one frame; returns whether it made progress. Only for a store without threads. */
     public boolean stepJournal() {
         return !filesClosed && commit.runOnce();
+    }
+
+    /** As {@link #stepJournal()}, after a simulated disk has delayed this step's fsync by the given time. */
+    public boolean stepJournal(long syncDelayNanos) {
+        syncs.simulateDelay(syncDelayNanos);
+        return stepJournal();
     }
 
     /** Runs one background step; returns nanoseconds until the next is due. Only for a store without threads. */

@@ -25,19 +25,27 @@ public final class SyncGauge {
     private final AtomicLong totalNanos = new AtomicLong();
     private volatile long startedNanos = NONE;
     private volatile long smoothedNanos;
+    private volatile long lastNanos;
     private volatile int consecutiveSlowSyncs;
+    private long simulatedNanos;
 
     public SyncGauge(MonotonicClock clock) {
         this.clock = clock;
     }
 
+    /** Adds to the duration of each later fsync. For a simulation, whose clock stands still during a call. */
+    public void simulateDelay(long nanos) {
+        simulatedNanos = nanos;
+    }
+
     void begin() {
-        startedNanos = clock.nanos();
+        startedNanos = clock.nanos() - simulatedNanos;
     }
 
     /** Ends an fsync without data. It clears the slow state of an idle disk, but is no sample of the latency. */
     void endProbe() {
-        if (clock.nanos() - startedNanos < SLOW_NANOS / 2) {
+        lastNanos = Math.max(0, clock.nanos() - startedNanos);
+        if (lastNanos < SLOW_NANOS / 2) {
             consecutiveSlowSyncs = 0;
         }
         startedNanos = NONE;
@@ -45,6 +53,7 @@ public final class SyncGauge {
 
     void end() {
         long duration = Math.max(0, clock.nanos() - startedNanos);
+        lastNanos = duration;
         long before = smoothedNanos;
         smoothedNanos = before + (duration - before) / SMOOTHING;
         if (duration > SLOW_NANOS) {
@@ -75,8 +84,16 @@ public final class SyncGauge {
 
     /** The moving average, or the age of the fsync in flight if greater. */
     public long nanos() {
+        return Math.max(smoothedNanos, inFlightNanos());
+    }
+
+    /** The duration of the last fsync or probe, or the age of the one in flight if greater. */
+    public long latestNanos() {
+        return Math.max(lastNanos, inFlightNanos());
+    }
+
+    private long inFlightNanos() {
         long started = startedNanos;
-        long elapsed = started == NONE ? 0 : clock.nanos() - started;
-        return Math.max(smoothedNanos, elapsed);
+        return started == NONE ? 0 : clock.nanos() - started;
     }
 }

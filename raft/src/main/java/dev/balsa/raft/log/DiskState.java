@@ -6,7 +6,7 @@ package dev.balsa.raft.log;
  *
  * @param capacity whether data entries are accepted
  * @param isCorrupt a committed entry is unreadable and not yet repaired
- * @param isSlow writes are so slow that this replica would delay the group as leader
+ * @param isSlow the broker is so much slower than its peers that this replica would delay the group as leader
  * @param hasProgressReserve the disk is full, but has space for entries of {@link EntryKind.Priority#PROGRESS}
  */
 public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, boolean hasProgressReserve) {

@@ -30,7 +30,7 @@ final class DiskStateMonitor {
 
     /** Whether polling can pause. A stale congestion would reject the next write, and a transfer may need a retry. */
     boolean isIdle() {
-        return disk.capacity() != DiskState.Capacity.CONGESTED && !(disk.shouldNotLead() && group.isLeader());
+        return disk.capacity() != DiskState.Capacity.CONGESTED && !(needsTransfer(disk) && group.isLeader());
     }
 
     /** The owner of the host announces only the start of a disk problem, so the group polls for what follows. */
@@ -58,7 +58,7 @@ final class DiskStateMonitor {
         // The core needs the repaired terms before a healthy disk makes it eligible to lead.
         reloadTermsIfRepaired(current);
         if (!current.equals(disk)) {
-            if (current.shouldNotLead() && !disk.shouldNotLead()) {
+            if (needsTransfer(current) && !needsTransfer(disk)) {
                 // Peers may have the same disk problem. Wait for their next heartbeat responses.
                 nextTransferTick = Math.max(nextTransferTick, group.status().tick() + INITIAL_DELAY_TICKS);
             }
@@ -68,14 +68,18 @@ final class DiskStateMonitor {
             disk = current;
             group.step(new Input.DiskChanged(current));
         }
-        if (disk.shouldNotLead()
+        if (needsTransfer(disk)
                 && !isTransferring
                 && group.isLeader()
                 && group.status().tick() >= nextTransferTick) {
             isTransferring = true;
-            boolean isOnlySlow = disk.isSlow() && !disk.isFull() && !disk.isCorrupt();
-            group.transfer(null, isOnlySlow ? CampaignReason.SLOW_BROKER : CampaignReason.DISK, new RetryScheduler());
+            group.transfer(null, CampaignReason.DISK, new RetryScheduler());
         }
+    }
+
+    /** Slowness is left to the application, which knows whether another broker is faster. */
+    private static boolean needsTransfer(DiskState disk) {
+        return disk.isFull() || disk.isCorrupt();
     }
 
     /** As leader, the core cannot replicate from entries that were corrupt at startup until it knows their terms. */

@@ -244,12 +244,11 @@ class DiskStateTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {4, 8})
-    void corruptOrSlowLeaderTransfersLeadership(int code) {
+    @Test
+    void corruptLeaderTransfersLeadership() {
         commit(1, "before");
         TestCluster.Broker corrupt = leader;
-        setDiskState(corrupt, DiskState.ofCode(code));
+        setDiskState(corrupt, new DiskState(DiskState.Capacity.AVAILABLE, true, false));
         cluster.runUntil("new leader", 1_000, () -> {
             TestCluster.Broker now = cluster.leader(GROUP);
             return now != null && now != corrupt;

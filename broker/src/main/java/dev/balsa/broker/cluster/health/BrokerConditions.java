@@ -6,37 +6,17 @@ import dev.balsa.broker.security.BrokerTls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The resource usage, certificate expiry and slowness of one broker.
+ * The resource usage and certificate expiry of one broker.
  *
  * @param diskFullInMs when a data directory will be full at the recent rate; empty if none is filling up
  * @param certificateRemainingMs until the first of the broker's certificates expires; empty without TLS
- * @param slowness why the broker has given up its leaderships; empty if it is not slow
  */
 public record BrokerConditions(
-        List<LimitUsage> limits,
-        OptionalLong diskFullInMs,
-        OptionalLong certificateRemainingMs,
-        Optional<Slowness> slowness) {
+        List<LimitUsage> limits, OptionalLong diskFullInMs, OptionalLong certificateRemainingMs) {
     private static final Duration DISK_WARNING = Duration.ofHours(12);
-
-    /** Why a broker is slow. */
-    public enum Slowness {
-        EVENT_LOOPS,
-        FSYNCS;
-
-        /** Returns the cause and its remedy. */
-        String describe() {
-            return switch (this) {
-                case EVENT_LOOPS ->
-                    "its event loops stall for half of the time; check its CPU limit, swapping and garbage collection";
-                case FSYNCS -> "its fsyncs take more than 0.5 s; check the device and its load";
-            };
-        }
-    }
 
     List<Problem> problems(int brokerId) {
         String broker = "broker " + brokerId;
@@ -69,10 +49,6 @@ public record BrokerConditions(
                     brokerId,
                     "a certificate of " + broker + " expires in " + describe(remainingMs) + remedy));
         }
-        slowness.ifPresent(cause -> problems.add(Problem.warning(
-                "BROKER_SLOW",
-                brokerId,
-                broker + " is slow and leaves its leaderships to faster brokers: " + cause.describe())));
         return problems;
     }
 

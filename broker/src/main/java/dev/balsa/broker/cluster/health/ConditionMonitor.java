@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.health.BrokerConditions.Slowness;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitSource;
 import dev.balsa.broker.limit.LimitUsage;
@@ -13,37 +12,31 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors this broker's limits, disk space, certificates and speed, and logs a limit before it rejects anything. Call
+ * Monitors this broker's limits, disk space and certificates, and logs a limit before it rejects anything. Call
  * {@link #tick} from one thread; the methods that report are thread-safe.
  */
 public final class ConditionMonitor implements HealthCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionMonitor.class);
-    private static final long PROBE_INTERVAL_MS = 100;
     private static final long POLL_INTERVAL_MS = 1_000;
     /** A use that hovers around a threshold is logged at most this often. */
     private static final long LOG_INTERVAL_MS = 60_000;
 
     /**
      * @param limits measure all limits but the disk
-     * @param probeLoops completes once every event loop has run a task
      * @param wakeReplicas makes quiescent replicas read the state of their disks
      */
     public record Sources(
             List<LimitSource> limits,
             List<LogDirectory> directories,
             Supplier<OptionalLong> certificateRemainingMs,
-            Supplier<CompletableFuture<Void>> probeLoops,
             Runnable wakeReplicas) {}
 
     private record Logged(LimitUsage.Level level, long atMs) {}
@@ -51,28 +44,22 @@ public final class ConditionMonitor implements HealthCheck {
     private final Sources sources;
     private final MonotonicClock clock;
     private final Map<LogDirectory, DiskForecast> forecasts = new LinkedHashMap<>();
-    private final SlownessDetector detector = new SlownessDetector();
     private final Map<Limit, Logged> logged = new EnumMap<>(Limit.class);
-    private @Nullable CompletableFuture<Void> probe;
-    private long probeDueMs;
     private long pollDueMs;
     private long fullDirectories;
     private List<CorruptRange> corruption = List.of();
-    private boolean isProbeLate;
     private volatile OptionalLong diskFullInMs = OptionalLong.empty();
-    private volatile Optional<Slowness> slowness = Optional.empty();
 
     public ConditionMonitor(Sources sources, MonotonicClock clock) {
         this.sources = sources;
         this.clock = clock;
         sources.directories().forEach(directory -> forecasts.put(directory, new DiskForecast()));
-        probeDueMs = nowMs();
-        pollDueMs = probeDueMs;
+        pollDueMs = nowMs();
     }
 
     public BrokerConditions conditions() {
         return new BrokerConditions(
-                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness);
+                limits(), diskFullInMs, sources.certificateRemainingMs().get());
     }
 
     @Override
@@ -95,17 +82,12 @@ public final class ConditionMonitor implements HealthCheck {
                 .toList();
     }
 
-    /** Whether no stall or disk problem needs the full rate of ticks. */
+    /** Whether no disk problem needs the full rate of ticks. */
     public boolean isIdle() {
-        return !isProbeLate && !detector.hasRecentStalls() && fullDirectories == 0 && corruption.isEmpty();
+        return fullDirectories == 0 && corruption.isEmpty();
     }
 
-    /** Announces that the next tick comes this much later than usual, which is no stall. */
-    public void deferTick(long delayMs) {
-        probeDueMs += delayMs;
-    }
-
-    /** Call it every 50 ms, or as announced by {@link #deferTick}. */
+    /** Call it every 50 ms, or less often while {@link #isIdle}. */
     public void tick() {
         long nowMs = nowMs();
         long full = sources.directories().stream()
@@ -115,18 +97,8 @@ public final class ConditionMonitor implements HealthCheck {
             fullDirectories = full;
             sources.wakeReplicas().run();
         }
-        isProbeLate = probe != null && !probe.isDone();
-        if (probe != null && probe.isDone()) {
-            // Counts from when the probe was due, so that a stall of this thread is seen too.
-            detector.onProbe(nowMs, nowMs - probeDueMs);
-            probe = null;
-            probeDueMs = nowMs + PROBE_INTERVAL_MS;
-        } else if (probe == null && nowMs >= probeDueMs) {
-            probe = sources.probeLoops().get();
-        }
         if (nowMs >= pollDueMs) {
             pollDueMs = nowMs + POLL_INTERVAL_MS;
-            checkSpeed(nowMs);
             checkCorruption();
             forecasts.forEach((directory, forecast) ->
                     forecast.add(nowMs, directory.space().availableBytes()));
@@ -145,29 +117,6 @@ public final class ConditionMonitor implements HealthCheck {
             corruption = found;
             sources.wakeReplicas().run();
         }
-    }
-
-    private void checkSpeed(long nowMs) {
-        List<LogDirectory> slow = sources.directories().stream()
-                .filter(LogDirectory::hasSlowSyncs)
-                .toList();
-        // A broker that has given up its leaderships may have no write that shows that its disk has recovered.
-        slow.forEach(directory -> {
-            var _ = directory.probeSync();
-        });
-        Optional<Slowness> cause = detector.update(nowMs, !slow.isEmpty());
-        if (cause.isEmpty() != slowness.isEmpty()) {
-            sources.directories().forEach(directory -> directory.setBrokerSlow(cause.isPresent()));
-            sources.wakeReplicas().run();
-            if (cause.isEmpty()) {
-                LOG.info("This broker is no longer slow, and may lead again");
-            } else {
-                LOG.warn(
-                        "This broker is slow and transfers its leaderships: {}",
-                        cause.get().describe());
-            }
-        }
-        slowness = cause;
     }
 
     private void log(LimitUsage usage, long nowMs) {

@@ -1,12 +1,12 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.health.BrokerConditions.Slowness;
 import java.util.ArrayDeque;
 import java.util.Optional;
 
 /**
- * Decides whether this broker is slow but alive: its fsyncs are slow, or its event loops stall again and again. The
- * verdict outlasts its cause, for twice as long after each relapse, so that leaderships do not flap. Not thread-safe.
+ * Decides whether this broker is slow but alive: unlike its peers, it has slow fsyncs, or event loops that stall again
+ * and again. The verdict outlasts its cause, for twice as long after each relapse, so that leaderships do not flap. Not
+ * thread-safe.
  */
 final class SlownessDetector {
     private static final long MIN_STALL_MS = 300;
@@ -36,12 +36,16 @@ final class SlownessDetector {
         return !stalls.isEmpty();
     }
 
-    /** Returns why this broker is slow, if it is. */
-    Optional<Slowness> update(long nowMs, boolean hasSlowSyncs) {
+    /**
+     * Returns why this broker is slow, if it is.
+     *
+     * @param isOutlier most brokers are measurably faster than this one
+     */
+    Optional<Slowness> update(long nowMs, boolean hasSlowSyncs, boolean isOutlier) {
         stalls.removeIf(stall -> nowMs - stall.endMs() > WINDOW_MS);
         boolean isStalling = stalls.size() >= MIN_STALLS
                 && stalls.stream().mapToLong(Stall::durationMs).sum() >= WINDOW_MS / 2;
-        if (hasSlowSyncs || isStalling) {
+        if (isOutlier && (hasSlowSyncs || isStalling)) {
             if (cause.isEmpty()) {
                 boolean isRelapse = holdMs > 0 && nowMs - lastSlowMs < holdMs + MAX_HOLD_MS;
                 holdMs = isRelapse ? Math.min(2 * holdMs, MAX_HOLD_MS) : MIN_HOLD_MS;

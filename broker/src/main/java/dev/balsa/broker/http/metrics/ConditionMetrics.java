@@ -22,7 +22,6 @@ public record ConditionMetrics(Supplier<BrokerConditions> conditions) implements
         }
         samples.add(Metric.CERTIFICATE_REMAINING_SECONDS, seconds(current.certificateRemainingMs()));
         samples.add(Metric.DISK_FULL_IN_SECONDS, seconds(current.diskFullInMs()));
-        samples.add(Metric.SLOW, current.slowness().isEmpty() ? 0 : 1);
     }
 
     private static int level(LimitUsage.Level level) {

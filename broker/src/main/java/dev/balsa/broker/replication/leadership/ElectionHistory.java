@@ -40,6 +40,7 @@ public final class ElectionHistory {
     private final Map<RaftGroupId, Leadership> lastLeaders = new HashMap<>();
     private final SequencedMap<Key, Change> changes = new LinkedHashMap<>();
     private long sinceMs;
+    private long count;
     private long firstNewGroup = Long.MAX_VALUE;
 
     /** The caller registers {@link #onChange} as a listener of the table. */
@@ -73,6 +74,7 @@ public final class ElectionHistory {
                             previousId,
                             current.brokerId(),
                             current.reason()));
+            count++;
             if (changes.size() > maxChanges) {
                 sinceMs = changes.pollFirstEntry().getValue().atMs();
             }
@@ -85,6 +87,20 @@ public final class ElectionHistory {
     /** Forgets the leaders of deleted groups. */
     public synchronized void removeIf(Predicate<RaftGroupId> isDeleted) {
         lastLeaders.keySet().removeIf(isDeleted);
+    }
+
+    /** The changes so far, including discarded ones. */
+    synchronized long count() {
+        return count;
+    }
+
+    /** Returns the retained changes between two values of {@link #count}, oldest first. */
+    synchronized List<Change> between(long fromCount, long toCount) {
+        return changes.sequencedValues().reversed().stream()
+                .skip(count - toCount)
+                .limit(toCount - fromCount)
+                .toList()
+                .reversed();
     }
 
     public synchronized Snapshot snapshot() {

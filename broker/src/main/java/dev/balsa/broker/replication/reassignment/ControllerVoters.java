@@ -15,8 +15,10 @@ import java.util.Optional;
 public final class ControllerVoters implements TargetAssignment {
     private final List<ReplicaId> initial;
     private final MetadataSource metadata;
+    private final Successors successors;
 
-    public ControllerVoters(List<ReplicaId> initial, MetadataSource metadata) {
+    public ControllerVoters(List<ReplicaId> initial, MetadataSource metadata, Successors successors) {
+        this.successors = successors;
         this.initial = List.copyOf(initial);
         this.metadata = metadata;
     }
@@ -41,7 +43,7 @@ public final class ControllerVoters implements TargetAssignment {
 
     @Override
     public LeaderPreference leaderPreference() {
-        return LeaderPreference.of(metadata.image(), Optional.empty());
+        return successors.preference(metadata.image(), Optional.empty());
     }
 
     @Override

@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the leader of one group hands over: at once if its broker is drained, and otherwise when the preferred
- * leader has been healthy for a while. Each leader decides alone, so balancing needs no controller. Event loop only.
+ * Decides when the leader of one group hands over: at once if its broker is drained or slow, and otherwise when the
+ * preferred leader has been healthy and kept up with its work for a while. Each leader decides alone, so balancing
+ * needs no controller. Event loop only.
  */
 final class LeaderBalancer {
 
@@ -23,6 +24,7 @@ final class LeaderBalancer {
     /** The groups of a returning broker move in this many waves, so that their pauses do not coincide. */
     private static final int WAVES = 8;
 
+    private static final int LASTING_FAILURES = 3;
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(5);
 
@@ -57,22 +59,33 @@ final class LeaderBalancer {
         candidate = null;
         isBackingOff = failures > 0
                 && nowNanos - failedNanos < Backoff.exponential(MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS, failures);
-        if (preferred.equals(status.self()) || isBackingOff) {
+        if (isBackingOff) {
             return null;
         }
-        if (preference.drained().contains(status.self().brokerId())) {
+        boolean isPreferred = preferred.equals(status.self());
+        if (!isPreferred && preference.drained().contains(status.self().brokerId())) {
             return bestAvailable(target, preference, peers.get());
         }
-        if (preference.delay().isEmpty()
+        if (!preference.faster().isEmpty()) {
+            List<ReplicaId> faster = eligible(target, preference)
+                    .filter(replica -> preference.faster().contains(replica.brokerId()))
+                    .toList();
+            candidate = faster.isEmpty() ? null : faster.getFirst();
+            healthySinceNanos = nowNanos;
+            return bestAvailable(faster, preference, peers.get());
+        }
+        if (isPreferred
+                || preference.delay().isEmpty()
                 || peers.get().stream().noneMatch(peer -> peer.replica().equals(preferred) && isHealthy(peer))) {
             return null;
         }
         candidate = preferred;
-        if (!preferred.equals(watched)) {
+        boolean hasCapacity = preference.hasCapacity().test(preferred.brokerId());
+        if (!hasCapacity || !preferred.equals(watched)) {
             healthySinceNanos = nowNanos;
         }
         long delayNanos = preference.delay().get().toNanos();
-        boolean isDue = nowNanos - healthySinceNanos >= delayNanos + delayNanos / 2 / WAVES * wave;
+        boolean isDue = hasCapacity && nowNanos - healthySinceNanos >= delayNanos + delayNanos / 2 / WAVES * wave;
         // Under load a healthy follower is often one round behind, so only the moment of the transfer requires more.
         return isDue ? bestAvailable(List.of(preferred), preference, peers.get()) : null;
     }
@@ -96,6 +109,10 @@ final class LeaderBalancer {
     void onTransferFailed(long nowNanos) {
         failedNanos = nowNanos;
         failures++;
+    }
+
+    boolean keepsFailing() {
+        return failures >= LASTING_FAILURES;
     }
 
     void onTransferred() {

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Moves a group's configuration and leadership towards its target assignment while this replica leads. Each step is
@@ -100,7 +101,9 @@ public final class ReassignmentDriver {
         ReplicaId successor = balancer.successor(status, target.replicas(), preference, group::peers, checkedNanos);
         if (successor != null && group.tryReserveElection()) {
             boolean isDrained = preference.drained().contains(status.self().brokerId());
-            transferLeadership(successor, isDrained ? CampaignReason.DRAIN : CampaignReason.BALANCING);
+            CampaignReason reason =
+                    preference.faster().isEmpty() ? CampaignReason.BALANCING : CampaignReason.SLOW_BROKER;
+            transferLeadership(successor, isDrained ? CampaignReason.DRAIN : reason);
         }
         return successor == null;
     }
@@ -144,14 +147,16 @@ public final class ReassignmentDriver {
             public void onTransferred(int term) {
                 stepInFlight = false;
                 balancer.onTransferred();
-                LOG.info("{}: transferred leadership; new term is {}", group.id(), term);
+                LOG.debug("{}: transferred leadership; new term is {}", group.id(), term);
             }
 
             @Override
             public void onFailed(TransferFailure reason) {
                 stepInFlight = false;
                 balancer.onTransferFailed(checkedNanos);
-                LOG.warn("{}: leadership transfer failed: {}; retrying", group.id(), reason);
+                // Thousands of transfers fail together if their target stops.
+                LOG.atLevel(balancer.keepsFailing() ? Level.WARN : Level.DEBUG)
+                        .log("{}: leadership transfer failed: {}; retrying", group.id(), reason);
             }
         });
     }

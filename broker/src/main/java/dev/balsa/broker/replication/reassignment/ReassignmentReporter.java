@@ -21,11 +21,13 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ReassignmentReporter {
     private final MetadataSource metadata;
     private final Optional<Duration> balancingDelay;
+    private final Successors successors;
     private final Map<RaftGroupId, TargetAssignment.Target> unsent = new ConcurrentHashMap<>();
     private final Set<RaftGroupId> inFlight = ConcurrentHashMap.newKeySet();
 
     /** @param balancingDelay see {@link LeaderPreference#delay} */
-    public ReassignmentReporter(MetadataSource metadata, Optional<Duration> balancingDelay) {
+    public ReassignmentReporter(MetadataSource metadata, Optional<Duration> balancingDelay, Successors successors) {
+        this.successors = successors;
         this.balancingDelay = balancingDelay;
         this.metadata = metadata;
     }
@@ -45,7 +47,7 @@ public final class ReassignmentReporter {
 
             @Override
             public LeaderPreference leaderPreference() {
-                return LeaderPreference.of(metadata.image(), balancingDelay);
+                return successors.preference(metadata.image(), balancingDelay);
             }
 
             @Override

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
@@ -23,10 +22,7 @@ class BrokerConditionsTest {
 
     private static List<String> kinds(Limit limit, long used) {
         return kinds(new BrokerConditions(
-                List.of(new LimitUsage(limit, used, 100, 0)),
-                OptionalLong.empty(),
-                OptionalLong.empty(),
-                Optional.empty()));
+                List.of(new LimitUsage(limit, used, 100, 0)), OptionalLong.empty(), OptionalLong.empty()));
     }
 
     @Test
@@ -42,12 +38,11 @@ class BrokerConditionsTest {
     void onlyAReachedLimitAndAnExpiredCertificateAreErrors() {
         var near = new LimitUsage(Limit.PRODUCERS, 80, 100, 0);
         var reached = new LimitUsage(Limit.PRODUCERS, 100, 100, 0);
-        var slow = Optional.of(BrokerConditions.Slowness.FSYNCS);
         assertEquals(
                 List.of("LIMIT_REACHED", "CERTIFICATE_EXPIRED"),
                 Stream.of(0L, HOUR_MS)
-                        .map(ms -> new BrokerConditions(
-                                List.of(near, reached), OptionalLong.of(1), OptionalLong.of(ms), slow))
+                        .map(ms ->
+                                new BrokerConditions(List.of(near, reached), OptionalLong.of(1), OptionalLong.of(ms)))
                         .flatMap(conditions -> conditions.problems(1).stream())
                         .filter(problem -> !problem.isWarning())
                         .map(Problem::kind)
@@ -63,7 +58,7 @@ class BrokerConditionsTest {
                 String.join(
                         "",
                         kinds(new BrokerConditions(
-                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS), Optional.empty()))));
+                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS)))));
     }
 
     private static OptionalLong forecast(LongUnaryOperator availableAtSecond) {
@@ -77,37 +72,12 @@ class BrokerConditionsTest {
     void steadyGrowthPredictsAFullDisk() {
         OptionalLong fullInMs = forecast(second -> 1_000 * (7_200 - second));
         assertEquals(HOUR_MS, fullInMs.orElseThrow(), 0.02 * HOUR_MS);
-        assertEquals(
-                List.of("DISK_FILLING"),
-                kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty(), Optional.empty())));
+        assertEquals(List.of("DISK_FILLING"), kinds(new BrokerConditions(List.of(), fullInMs, OptionalLong.empty())));
     }
 
     @Test
     void retentionAndAFinishedBurstPredictNothing() {
         assertEquals(OptionalLong.empty(), forecast(second -> 1_000 - second % 300));
         assertEquals(OptionalLong.empty(), forecast(second -> second < 2_000 ? 1_000 : 100));
-    }
-
-    @Test
-    void onlyRepeatedStallsMakeABrokerSlow() {
-        SlownessDetector detector = new SlownessDetector();
-        detector.onProbe(60_000, 60_000);
-        assertEquals(Optional.empty(), detector.update(60_000, false));
-        LongStream.rangeClosed(1, 25).forEach(stall -> detector.onProbe(100_000 + 600 * stall, 500));
-        assertEquals(Optional.of(BrokerConditions.Slowness.EVENT_LOOPS), detector.update(115_000, false));
-        assertEquals(Optional.empty(), detector.update(150_000, false));
-    }
-
-    @Test
-    void intermittentSlownessStopsFlapping() {
-        SlownessDetector detector = new SlownessDetector();
-        int changes = 0;
-        boolean wasSlow = false;
-        for (long second = 0; second < 3_600; second++) {
-            boolean isSlow = detector.update(1_000 * second, second % 60 == 0).isPresent();
-            changes += isSlow == wasSlow ? 0 : 1;
-            wasSlow = isSlow;
-        }
-        assertEquals(7, changes, "the verdict holds for 10, 20, 40 and then 80 s");
     }
 }

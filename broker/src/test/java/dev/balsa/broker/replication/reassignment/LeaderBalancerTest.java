@@ -1,6 +1,7 @@
 package dev.balsa.broker.replication.reassignment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.raft.CampaignReason;
@@ -28,7 +29,8 @@ class LeaderBalancerTest {
     private static final Optional<Duration> DELAY = Optional.of(Duration.ofSeconds(20));
 
     private final LeaderBalancer balancer = new LeaderBalancer(new RaftGroupId(8));
-    private LeaderPreference preference = new LeaderPreference(Set.of(), DELAY);
+    private boolean hasCapacity = true;
+    private LeaderPreference preference = new LeaderPreference(Set.of(), DELAY, Set.of(), _ -> hasCapacity);
     private PeerStatus preferred = voter(PREFERRED, 0, true, true);
     private int term = 1;
     private long nowNanos;
@@ -84,6 +86,24 @@ class LeaderBalancerTest {
     }
 
     @Test
+    void busyBrokerRestartsTheDelay() {
+        hasCapacity = false;
+        assertNull(run(100));
+        assertFalse(balancer.isSettled());
+        hasCapacity = true;
+        assertNull(run(19));
+        assertEquals(PREFERRED, run(1));
+    }
+
+    @Test
+    void slowLeaderHandsOverOnlyToAFasterVoter() {
+        preference = new LeaderPreference(Set.of(), DELAY, Set.of(4, 5), _ -> true);
+        assertNull(run(100));
+        preference = new LeaderPreference(Set.of(), DELAY, Set.of(3, 4), _ -> true);
+        assertEquals(THIRD, run(1));
+    }
+
+    @Test
     void newTermRestartsTheDelay() {
         assertNull(run(15));
         term++;
@@ -94,13 +114,13 @@ class LeaderBalancerTest {
     void staysIfDisabledOrIfThePreferredLeaderIsDrained() {
         preference = LeaderPreference.NONE;
         assertNull(run(100));
-        preference = new LeaderPreference(Set.of(1), DELAY);
+        preference = new LeaderPreference(Set.of(1), DELAY, Set.of(), _ -> hasCapacity);
         assertNull(run(100));
     }
 
     @Test
     void drainedLeaderHandsOverAtOnceAndBacksOffAfterFailures() {
-        preference = new LeaderPreference(Set.of(2), Optional.empty());
+        preference = new LeaderPreference(Set.of(2), Optional.empty(), Set.of(), _ -> hasCapacity);
         assertEquals(PREFERRED, run(1));
         preferred = voter(PREFERRED, 100, false, true);
         assertEquals(THIRD, run(1));

@@ -76,7 +76,10 @@ class ReassignmentDriverTest {
     @ValueSource(booleans = {true, false})
     void transferWaitsForAPermitWithoutSettling(boolean isDrained) {
         LeaderPreference preference = new LeaderPreference(
-                isDrained ? Set.of(SELF.brokerId()) : Set.of(), Optional.of(Duration.ofSeconds(1)));
+                isDrained ? Set.of(SELF.brokerId()) : Set.of(),
+                Optional.of(Duration.ofSeconds(1)),
+                Set.of(),
+                _ -> true);
         ReassignmentDriver driver = new ReassignmentDriver(group(), new Assignment(preference));
         for (int second = 0; second < 10; second++) {
             driver.tick(TimeUnit.SECONDS.toNanos(second));

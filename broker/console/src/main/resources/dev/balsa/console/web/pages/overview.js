@@ -74,10 +74,13 @@ function health({ problems, warnings, brokers, topics, topicCount, partitionCoun
   const [leaderless, underReplicated] = [total('leaderlessPartitions'), total('underReplicatedPartitions')];
   const alive = brokers.filter((broker) => broker.alive).length;
   const rate = (series) => traffic?.[series].at(-1);
+  const withoutProblems = warnings.some(({ kind }) => kind === 'CLUSTER_OVERLOADED')
+    ? ['warn', 'The cluster is overloaded']
+    : ['good', 'The cluster is healthy'];
   const [tone, title] = cluster.error
     ? ['neutral', 'Health is unknown']
     : problems.length === 0
-      ? ['good', 'The cluster is healthy']
+      ? withoutProblems
       : [leaderless > 0 || controllerId < 0 ? 'bad' : 'warn', `The cluster has ${plural(problems.length, 'problem')}`];
   return h(
     'section.card.health',
