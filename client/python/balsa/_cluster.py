@@ -8,6 +8,7 @@ from typing import Any, NamedTuple, TypeVar
 from ._deadline import expired
 from ._errors import AttemptError, BalsaError, is_authentication_failure, of_partition
 from ._records import TopicPartition
+from ._retry_budget import RetryBudget
 from ._security import Security
 from ._transport import Call, Transport
 from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
@@ -20,6 +21,7 @@ _MAX_TIMEOUT = 86_400.0
 _METADATA_TIMEOUT = 3.0
 _METADATA_MAX_AGE = 5.0
 _MIN_REFRESH_INTERVAL = 0.1
+_MAX_BACKOFF = 1.0
 
 
 class Topic(NamedTuple):
@@ -61,6 +63,8 @@ class Cluster:
         self._denials: dict[str, BalsaError] = {}
         self._leaders: dict[TopicPartition, str] = {}
         self._brokers: dict[int, str] = {}
+        # Bounds the refreshes that find no new leader.
+        self._refreshes = RetryBudget(capacity=40, per_second=1)
         self._stale = threading.Event()
         self._closed = threading.Event()
         self._refresher = threading.Thread(target=self._refresh_forever, name="balsa-metadata", daemon=True)
@@ -72,6 +76,7 @@ class Cluster:
             for dropped in self._topics.keys() - self._watched:
                 del self._topics[dropped], self._first_seen[dropped]
             self._denials = {name: error for name, error in self._denials.items() if name in self._watched}
+            self._refreshes.refill()
         self.request_refresh()
 
     def request_refresh(self) -> None:
@@ -156,6 +161,7 @@ class Cluster:
         """
         deadline = time.monotonic() + timeout
         endpoint, definite = (self.leader(partition) if partition else ""), True
+        backoff = 0.0
         while True:
             limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
             if idempotent:
@@ -176,7 +182,9 @@ class Cluster:
                 if partition:
                     self.partition_failed(partition, error)
                 endpoint = error.leader
-                self._closed.wait(error.backoff)
+                backoff = max(error.backoff, min(2 * backoff, _MAX_BACKOFF) if error.is_overload else 0)
+                # The last attempt still gets some time.
+                self._closed.wait(max(error.backoff, min(backoff, (deadline - time.monotonic()) / 2)))
             except BalsaError as error:
                 # Closing the client does not undo an earlier attempt.
                 error.definitely_not_written &= definite
@@ -228,7 +236,10 @@ class Cluster:
             self._first_seen.setdefault(name, known)
             self._topics[name] = known
             for partition in () if topic is None else topic.partitions:
-                self._leaders[TopicPartition(name, partition.partition)] = partition.leader.endpoint
+                key, leader = TopicPartition(name, partition.partition), partition.leader.endpoint
+                if leader and leader != self._leaders.get(key):
+                    self._refreshes.refill()
+                self._leaders[key] = leader
 
     def avoid(self, endpoint: str) -> None:
         with self._lock:
@@ -239,6 +250,11 @@ class Cluster:
     def _refresh_forever(self) -> None:
         while not self._closed.is_set():
             self._stale.wait(_METADATA_MAX_AGE)
+            with self._lock:
+                allowed = self._refreshes.try_acquire(time.monotonic())
+            if not allowed:
+                self._closed.wait(_MIN_REFRESH_INTERVAL)
+                continue
             self._stale.clear()
             if topics := self._watched.copy():
                 try:

@@ -86,6 +86,10 @@ class AttemptError(BalsaError):
     def retriable(self) -> bool:
         return self.reason in _RETRIABLE
 
+    @property
+    def is_overload(self) -> bool:
+        return self.reason in ("THROTTLED", "COMMIT_TIMEOUT", "DEADLINE_EXCEEDED")
+
 
 def is_authentication_failure(error: BalsaError | None) -> bool:
     """Whether the client cannot connect or log in until its credentials or the broker's change."""

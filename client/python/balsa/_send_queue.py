@@ -81,6 +81,11 @@ class SendQueue:
         self.batches: deque[Batch] = deque()
         self.in_flight = False
         self.retry_at = 0.0
+        # The leader of the last attempt, and whether it had no capacity for it.
+        self.leader = ""
+        self.overloaded = False
+        # Whether the next or current attempt has drawn on the retry budget.
+        self.budgeted = False
         self.appended = 0
         self.completed = 0
         self.producer_id: int | None = transaction.producer.producer_id if transaction else None
@@ -105,7 +110,8 @@ class SendQueue:
     def use_producer_id(self, producer_id: int) -> None:
         self.producer_id, self._epoch, self._sequence = producer_id, 0, 0
 
-    def start_attempt(self) -> PartitionWrite:
+    def start_attempt(self, leader: str) -> PartitionWrite:
+        self.leader, self.overloaded = leader, False
         batch = self.batches[0]
         batch.sealed = self.in_flight = True
         return PartitionWrite(
@@ -117,7 +123,7 @@ class SendQueue:
         )
 
     def acknowledge(self) -> Batch:
-        self.in_flight = False
+        self.in_flight = self.budgeted = False
         self._sequence = (self._sequence + len(self.batches[0].records)) % _SEQUENCES
         return self.batches.popleft()
 
@@ -126,6 +132,7 @@ class SendQueue:
         self.in_flight = False
         batch = self.batches[0]
         batch.last_error = error
+        self.overloaded, self.budgeted = error.is_overload, False
         batch.maybe_written |= not error.definitely_not_written
         # A broker may learn of a new partition later than this client.
         if error.retriable or (error.reason in ("UNKNOWN_TOPIC", "UNKNOWN_PARTITION") and partition_exists):

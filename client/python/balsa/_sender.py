@@ -9,6 +9,7 @@ from ._cluster import REQUEST_TIMEOUT, Cluster
 from ._deadline import wait_until
 from ._errors import AttemptError, BalsaError, of_partition
 from ._records import RecordMetadata, TopicPartition
+from ._retry_budget import RetryBudget
 from ._send_queue import Batch, Pending, SendQueue, Transaction
 from ._transport import Call
 from .v1.produce_pb2 import InitProducerRequest, InitProducerResponse, ProduceRequest, ProduceResponse
@@ -50,6 +51,7 @@ class Sender:
         # Used only by the sender thread.
         self._calls: list[tuple[Call[ProduceResponse], list[SendQueue]]] = []
         self._outcomes: list[tuple[SendQueue, Batch, int | BalsaError]] = []
+        self._budgets: dict[str, RetryBudget] = defaultdict(RetryBudget)
         self._producer_id: int | None = None
         self._init_call: Call[InitProducerResponse] | None = None
         self._init_at = 0.0
@@ -149,9 +151,12 @@ class Sender:
                 if result.HasField("error"):
                     self._attempt_failed(queue, of_partition(result.error))
                 else:
+                    self._budgets[queue.leader].served(queue.budgeted)
                     self._outcomes.append((queue, queue.acknowledge(), result.appended.base_offset))
 
     def _attempt_failed(self, queue: SendQueue, error: AttemptError) -> None:
+        if error.reason == "NOT_LEADER":
+            self._budgets[queue.leader].served(queue.budgeted)
         self._cluster.partition_failed(queue.partition, error)
         if not queue.retry(error, self._cluster.has(queue.partition)):
             self._fail(queue, error.reason, error.message)
@@ -184,11 +189,21 @@ class Sender:
             elif due <= now and (rejection := self._cluster.rejection(queue.partition.topic)):
                 self._fail_all(queue, rejection)
             waits.append(min(due - now, _TICK) if due > now else _TICK)
-        for leader, queues in ready.items():
+        for leader, candidates in ready.items():
+            queues = self._within_budget(leader, candidates, now)
             queues.sort(key=lambda queue: queue.batches[0].created)
             while queues and len(self._calls) < _MAX_REQUESTS_IN_FLIGHT:
                 self._start_request(leader, queues, now)
         return min(waits, default=None)
+
+    def _within_budget(self, leader: str, queues: list[SendQueue], now: float) -> list[SendQueue]:
+        """Omits the retries that have to wait for an overloaded leader. A new leader is tried at once."""
+        retries = [queue for queue in queues if queue.overloaded and queue.leader == leader and not queue.budgeted]
+        for queue in sorted(retries, key=lambda queue: queue.retry_at):
+            if not self._budgets[leader].try_acquire(now):
+                break
+            queue.budgeted = True
+        return [queue for queue in queues if not queue.overloaded or queue.leader != leader or queue.budgeted]
 
     def _expire(self, queue: SendQueue, now: float) -> None:
         while not queue.in_flight and queue.batches and now >= queue.batches[0].created + self._delivery_timeout:
@@ -230,7 +245,7 @@ class Sender:
         queues = ready[:count]
         del ready[:count]
         timeout = min(REQUEST_TIMEOUT, queues[0].batches[0].created + self._delivery_timeout - now)
-        request = ProduceRequest(writes=[queue.start_attempt() for queue in queues])
+        request = ProduceRequest(writes=[queue.start_attempt(leader) for queue in queues])
         if self._transaction:
             request.transactional_id = self._transaction.producer.transactional_id
         self._calls.append((self._cluster.start(request, ProduceResponse, leader, timeout, self._wake.set), queues))

@@ -6,6 +6,7 @@ import { MetadataService, type GetMetadataResponse, type TopicMetadata } from '.
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
 import { duration, integer, MAX_INT32, type ClientOptions } from './options.js';
 import type { TopicPartition } from './records.js';
+import { RetryBudget } from './retry-budget.js';
 import { now, type Limits } from './sync.js';
 import { Transport, type CallOptions } from './transport.js';
 import { fromPartitionError } from './wire-errors.js';
@@ -22,6 +23,8 @@ interface CachedTopic extends Topic {
   readonly leaders: (LeaderHint | undefined)[];
   /** The id of the deleted topic that had this name, which a lagging broker may still report. */
   readonly previousId: string | undefined;
+  /** Bounds the refreshes that find no new leader. */
+  readonly refreshes: RetryBudget;
   refreshedAt: number;
   stale: boolean;
 }
@@ -33,6 +36,7 @@ export class Cluster {
   readonly #apiTimeoutMs: number;
   readonly #transport: Transport;
   readonly #topics = new Map<string, CachedTopic>();
+  readonly #retryBudgets = new Map<string, RetryBudget>();
   #endpoints = new Map<number, string>();
   #id: string | undefined;
 
@@ -93,6 +97,13 @@ export class Cluster {
   backoff(failures: number, error: BalsaError, { deadline, signal }: Limits = { deadline: Infinity }): Promise<void> {
     const delayMs = Math.max(Math.min(10 * 2 ** failures, 1_000), error.retryAfterMs) * (1 + Math.random() / 4);
     return this.#transport.sleep(Math.min(delayMs, deadline - now()), signal);
+  }
+
+  /** Returns the budget for the writes that are resent to a leader because it was overloaded. */
+  retryBudget(endpoint: string): RetryBudget {
+    let budget = this.#retryBudgets.get(endpoint);
+    if (!budget) this.#retryBudgets.set(endpoint, (budget = new RetryBudget()));
+    return budget;
   }
 
   /** Fetches and caches a broker's metadata for some topics, or for all. */
@@ -179,7 +190,11 @@ export class Cluster {
 
   #cached(name: string): CachedTopic | undefined {
     const topic = this.#topics.get(name);
-    if (topic && now() - topic.refreshedAt > (topic.stale ? METADATA_MIN_AGE_MS : METADATA_MAX_AGE_MS)) {
+    if (
+      topic &&
+      now() - topic.refreshedAt > (topic.stale ? METADATA_MIN_AGE_MS : METADATA_MAX_AGE_MS) &&
+      topic.refreshes.tryAcquire()
+    ) {
       topic.refreshedAt = now();
       topic.stale = false;
       // The requests that use the topic report any lasting failure.
@@ -193,9 +208,21 @@ export class Cluster {
     if (old?.previousId === topicId) return old;
     const same = old?.id === topicId;
     const leaders = same ? old.leaders : [];
+    const hasNewLeader = partitions.some(
+      ({ partition, leader }) => leader?.endpoint && leader.leaderEpoch > (leaders[partition]?.leaderEpoch ?? 0),
+    );
+    const refreshes = same && !hasNewLeader ? old.refreshes : new RetryBudget({ capacity: 40, perSecond: 1 });
     for (const { partition, leader } of partitions) leaders[partition] = newer(leaders[partition], leader);
     const previousId = same ? old.previousId : old?.id;
-    const topic = { id: topicId, partitions: leaders.length, leaders, previousId, refreshedAt: now(), stale: false };
+    const topic = {
+      id: topicId,
+      partitions: leaders.length,
+      leaders,
+      previousId,
+      refreshes,
+      refreshedAt: now(),
+      stale: false,
+    };
     this.#topics.set(name, topic);
     return topic;
   }

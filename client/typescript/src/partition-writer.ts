@@ -40,6 +40,12 @@ interface Precondition {
   readonly topicId: string;
 }
 
+/** An attempt for which the leader had no capacity. */
+interface Overload {
+  readonly leader: string;
+  readonly error: BalsaError;
+}
+
 interface Batch {
   /** Emptied when the delivery starts. */
   readonly records: Set<PendingRecord>;
@@ -180,13 +186,22 @@ export class PartitionWriter {
     const { cluster, acks } = this.#context;
     const idempotent = acks === AckLevel.QUORUM;
     let mayBeWritten = false;
+    let overload: Overload | undefined;
     return cluster.retry(limits, async () => {
+      if (overload) await this.#awaitRetryBudget(overload, limits);
       if (this.#transaction) this.#transaction.throwIfFailed();
       else if (idempotent) await this.#prepareSequence(records.length, limits.signal);
+      const leader = cluster.leader(this.#target);
       try {
-        return await this.#send(records, limits, precondition);
+        const appended = await this.#send(records, limits, precondition);
+        cluster.retryBudget(leader).served(overload !== undefined);
+        return appended;
       } catch (thrown) {
         const error = amend(thrown);
+        const isOverload = hasReason(error, 'THROTTLED', 'COMMIT_TIMEOUT', 'TIMEOUT');
+        // If the leader has died or the client is closed, the waiting retries have to find out soon.
+        if (overload && !isOverload) cluster.retryBudget(overload.leader).served(true);
+        overload = isOverload ? { leader, error } : undefined;
         mayBeWritten ||= !error.definitelyNotWritten;
         if (mayBeWritten && !idempotent) throw amend(error, { retriable: false });
         const mayRestart = !mayBeWritten && this.#sequence > 0 && !this.#transaction;
@@ -203,6 +218,16 @@ export class PartitionWriter {
         throw error;
       }
     });
+  }
+
+  /** A new leader is tried at once. */
+  async #awaitRetryBudget({ leader, error }: Overload, limits: Limits): Promise<void> {
+    const { cluster } = this.#context;
+    const isNeeded = () => {
+      this.#transaction?.throwIfFailed();
+      return cluster.leader(this.#target) === leader;
+    };
+    if (!(await cluster.retryBudget(leader).acquire(limits, isNeeded))) throw error;
   }
 
   async #prepareSequence(count: number, signal: AbortSignal | undefined): Promise<void> {
@@ -245,7 +270,7 @@ export class PartitionWriter {
       const { results } = await cluster
         .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs, transactionalId }, options)
         .catch((error: unknown) => {
-          cluster.redirect(target);
+          if (!hasReason(error, 'THROTTLED')) cluster.redirect(target);
           throw error;
         });
       const outcome = results[0]?.outcome;
@@ -254,7 +279,7 @@ export class PartitionWriter {
         return outcome.value;
       }
       if (outcome?.case !== 'error') throw new Error('The produce response has no result');
-      cluster.redirect(target, outcome.value.leader);
+      if (outcome.value.reason !== 'THROTTLED') cluster.redirect(target, outcome.value.leader);
       throw fromPartitionError(outcome.value);
     } finally {
       requests.release(1);

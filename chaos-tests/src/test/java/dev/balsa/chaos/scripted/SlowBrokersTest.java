@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,7 @@ class SlowBrokersTest {
     }
 
     @Test
+    @Tag("full")
     void oneStallingBrokerLosesItsLeaderships() {
         stall(25, List.of(3));
         assertEquals(0, led(3));
@@ -56,6 +58,7 @@ class SlowBrokersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
+    @Tag("full")
     void slowDisksOfAMajorityMoveNothing(int slow) {
         List<Integer> before = terms();
         for (int id = 1; id <= slow; id++) {
@@ -85,6 +88,7 @@ class SlowBrokersTest {
     }
 
     @Test
+    @Tag("full")
     void balancingWaitsForTheEndOfAnOverload() {
         killThirdBroker();
         cluster.start(3);

@@ -164,7 +164,9 @@ public final class MetadataRefresher {
 
     private void send(long nowMs, Collection<String> topics) {
         String endpoint = choose();
-        hedgeAtMs = endpoint == null || inFlight.size() + 1 >= MAX_CALLS ? nowMs + CALL_TIMEOUT_MS : nowMs + HEDGE_MS;
+        // All responses of an overloaded cluster are late, so hedged requests back off like the others.
+        long hedgeMs = consecutiveAttempts < FAST_ATTEMPTS ? HEDGE_MS : Math.max(HEDGE_MS, backoffMs());
+        hedgeAtMs = endpoint == null || inFlight.size() + 1 >= MAX_CALLS ? nowMs + CALL_TIMEOUT_MS : nowMs + hedgeMs;
         if (endpoint == null) {
             return;
         }

@@ -8,6 +8,7 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.SentRequest.Slot;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.IndexedWriteResult;
 import dev.balsa.proto.v1.PartitionWrite;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +61,8 @@ final class BrokerSender implements ProduceStream.Listener {
     private final Deque<PartitionSender> queue = new ArrayDeque<>();
     private final Map<Long, SentRequest> requests = new LinkedHashMap<>();
     private final Set<PartitionSender> owners = new LinkedHashSet<>();
+    private final SequencedSet<PartitionSender> awaitingBudget = new LinkedHashSet<>();
+    private final RetryBudget retryBudget;
 
     private @Nullable ManagedChannel channel;
     private @Nullable ProduceStream stream;
@@ -74,6 +78,7 @@ final class BrokerSender implements ProduceStream.Listener {
         this.channels = channels;
         this.inbox = inbox;
         this.context = context;
+        this.retryBudget = new RetryBudget(context.clock().nowMs());
     }
 
     /** The partition must already have recorded that it is queued here. */
@@ -84,8 +89,27 @@ final class BrokerSender implements ProduceStream.Listener {
         queue.addLast(partition);
     }
 
+    /** Calls {@link PartitionSender#onRetryAllowed} once the retry budget has served all earlier partitions. */
+    void awaitRetryBudget(PartitionSender partition) {
+        awaitingBudget.add(partition);
+    }
+
     /** Sends as many requests as the limits allow. Returns the next wakeup time. */
     long sendPending(long nowMs) {
+        while (!awaitingBudget.isEmpty()) {
+            if (!awaitingBudget.getFirst().needsRetryBudget()) {
+                awaitingBudget.removeFirst();
+            } else if (retryBudget.tryAcquire(nowMs)) {
+                awaitingBudget.removeFirst().onRetryAllowed(nowMs);
+            } else {
+                break;
+            }
+        }
+        long wakeupMs = sendQueued(nowMs);
+        return awaitingBudget.isEmpty() ? wakeupMs : Math.min(wakeupMs, retryBudget.availableAtMs());
+    }
+
+    private long sendQueued(long nowMs) {
         while (!queue.isEmpty()) {
             if (countInFlight(nowMs) >= context.settings().maxInFlight()) {
                 return nextStallMs(nowMs);
@@ -266,7 +290,10 @@ final class BrokerSender implements ProduceStream.Listener {
         }
     }
 
-    private static void onResponse(Slot slot, PartitionWriteResult result, long nowMs) {
+    private void onResponse(Slot slot, PartitionWriteResult result, long nowMs) {
+        if (result.hasAppended() || result.getError().getReason().equals(ErrorReason.NOT_LEADER.name())) {
+            retryBudget.onServed(slot.owner().lastFailure() != null);
+        }
         switch (result.getOutcomeCase()) {
             case APPENDED -> slot.owner().onAcknowledged(slot.batch(), toResult(result.getAppended()), nowMs);
             case ERROR -> slot.owner().onFailure(slot.batch(), BrokerFailure.of(result.getError()), nowMs);
@@ -394,5 +421,6 @@ final class BrokerSender implements ProduceStream.Listener {
         abandonRequests();
         owners.clear();
         queue.clear();
+        awaitingBudget.clear();
     }
 }

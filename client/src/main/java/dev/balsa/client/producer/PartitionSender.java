@@ -44,6 +44,7 @@ final class PartitionSender {
     private long backoffUntilMs;
     private int backoffEpoch;
     private boolean seekingLeader;
+    private boolean isLeaderOverloaded;
     private long timerAtMs = Long.MAX_VALUE;
     private @Nullable BrokerFailure lastFailure;
 
@@ -105,6 +106,10 @@ final class PartitionSender {
             return null;
         }
         BrokerSender broker = context.coordination().broker(leader.endpoint());
+        if (needsRetryBudget()) {
+            broker.awaitRetryBudget(this);
+            return null;
+        }
         if (!inFlight.isEmpty() && sentTo != broker) {
             // Sending to two brokers concurrently could reorder batches.
             return null;
@@ -124,6 +129,20 @@ final class PartitionSender {
             return null;
         }
         return broker;
+    }
+
+    /** Whether the next write repeats one for which its leader had no capacity. A new leader is tried at once. */
+    boolean needsRetryBudget() {
+        if (!isLeaderOverloaded || queue.isEmpty()) {
+            return false;
+        }
+        Leader leader = context.metadata().leader(partition);
+        return leader != null && leader.epoch() <= backoffEpoch;
+    }
+
+    void onRetryAllowed(long nowMs) {
+        isLeaderOverloaded = false;
+        evaluate(nowMs);
     }
 
     /**
@@ -348,6 +367,7 @@ final class PartitionSender {
                 failure.message());
         backoffUntilMs = nowMs + backoffMs;
         backoffEpoch = epoch;
+        isLeaderOverloaded = RetryBudget.isOverload(failure);
         seekingLeader = failure.reason() != Reason.REASON_STREAM_PARTITION_FAILED
                 && failure.reason() != Reason.REASON_THROTTLED
                 && failure.reason() != Reason.REASON_DISK_FULL;

@@ -2,18 +2,28 @@ package dev.balsa.client.producer;
 
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.WriteFault;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
+import dev.balsa.proto.v1.Reason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.helpers.NOPLogger;
 
 /** Steps the sender on the test thread with a manual clock. */
@@ -45,7 +55,7 @@ class SenderTest {
         try (FakeCluster cluster = new FakeCluster(1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
             Sender sender = sender(cluster, channels);
-            DeliveryFuture delivery = append();
+            DeliveryFuture delivery = append(0);
             sender.runOnce();
 
             inbox.execute(() -> timeMs += HOUR_MS);
@@ -63,7 +73,7 @@ class SenderTest {
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
             Sender sender = sender(cluster, channels);
             accumulator.beginFlush();
-            DeliveryFuture delivery = append();
+            DeliveryFuture delivery = append(0);
             await().pollInSameThread().until(() -> {
                 sender.runOnce();
                 return delivery.isDone();
@@ -76,8 +86,59 @@ class SenderTest {
         }
     }
 
-    private DeliveryFuture append() {
-        return accumulator.append(TOPIC, 0, new OutgoingRecord(0, null, new byte[1], List.of(), null));
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retriesAreBoundedUntilTheOverloadEndsOrTheLeaderChanges(boolean failsOver) throws Exception {
+        int partitions = 500;
+        AtomicInteger attempts = new AtomicInteger();
+        try (FakeCluster cluster = ProducerFixture.cluster(2, partitions);
+                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
+            IntStream.range(0, partitions).forEach(i -> cluster.moveLeader(new TopicPartition(TOPIC, i), 1));
+            cluster.plan((broker, partition, batch) -> {
+                attempts.incrementAndGet();
+                return new WriteFault.Reject(Reason.REASON_THROTTLED);
+            });
+            Sender sender = sender(cluster, channels);
+            accumulator.beginFlush();
+            List<DeliveryFuture> deliveries =
+                    IntStream.range(0, partitions).mapToObj(this::append).toList();
+            runUntil(sender, () -> attempts.get() >= partitions && isAnswered());
+            for (int second = 0; second <= 5; second++) {
+                timeMs += 1_000;
+                int allowed = partitions + 100 + 10 * second;
+                runUntil(sender, () -> attempts.get() >= allowed && isAnswered());
+                assertEquals(allowed, attempts.get());
+            }
+
+            cluster.plan((broker, partition, batch) -> WriteFault.none());
+            if (failsOver) {
+                IntStream.range(0, partitions).forEach(i -> cluster.moveLeader(new TopicPartition(TOPIC, i), 2));
+            }
+            // This time earns only ten retries.
+            timeMs += 1_000;
+            runUntil(sender, () -> deliveries.stream().allMatch(DeliveryFuture::isDone));
+            for (DeliveryFuture delivery : deliveries) {
+                assertEquals(0, delivery.get().offset());
+            }
+        }
+    }
+
+    private boolean isAnswered() {
+        return metrics.snapshot(budget, 0).get("requests-in-flight") == 0;
+    }
+
+    private static void runUntil(Sender sender, BooleanSupplier condition) {
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> {
+                    sender.runOnce();
+                    return condition.getAsBoolean();
+                });
+    }
+
+    private DeliveryFuture append(int partition) {
+        return accumulator.append(TOPIC, partition, new OutgoingRecord(0, null, new byte[1], List.of(), null));
     }
 
     private Sender sender(FakeCluster cluster, BrokerChannels channels) {
