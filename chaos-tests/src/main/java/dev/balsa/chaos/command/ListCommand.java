@@ -29,11 +29,11 @@ final class ListCommand implements Callable<Integer> {
         List<String> lines = new ArrayList<>();
         List<Listed> scenarios = new ArrayList<>();
         for (Scenario scenario : Scenario.values()) {
-            boolean needsRoot = scenario.kinds(Nemesis.kinds()).stream().anyMatch(Nemesis::needsRoot);
-            List<String> faults = Stream.concat(
+            List<FaultKind> kinds = Stream.concat(
                             scenario.addedKinds().stream(), scenario.kinds(Nemesis.kinds()).stream())
-                    .map(FaultKind::text)
                     .toList();
+            boolean needsRoot = kinds.stream().anyMatch(Nemesis::needsRoot);
+            List<String> faults = kinds.stream().map(FaultKind::text).toList();
             scenarios.add(new Listed(scenario.text(), scenario.description(), needsRoot, faults));
             lines.add(scenario.text() + ": " + scenario.description() + (needsRoot ? " (needs root)" : ""));
             lines.add("  " + String.join(", ", faults));

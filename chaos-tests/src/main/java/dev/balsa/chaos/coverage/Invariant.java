@@ -37,7 +37,8 @@ public enum Invariant implements Counter {
     HUNG_STORE,
     VERIFICATION,
     SCRUB,
-    ONE_STORE;
+    ONE_STORE,
+    OVERLOAD;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -9,6 +9,7 @@ import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
@@ -41,6 +42,7 @@ public final class Nemesis implements AutoCloseable {
             FaultKind.RESTART,
             FaultKind.ROLLING_RESTART,
             FaultKind.CRASH_CLIENT,
+            FaultKind.FLOOD,
             FaultKind.BOOTSTRAP_CRASH,
             FaultKind.STORE_OUTAGE);
     private static final int LOOKUP_ATTEMPTS = 5;
@@ -201,10 +203,14 @@ public final class Nemesis implements AutoCloseable {
             return true;
         }
         record(planned, FaultPhase.BEGIN, ids);
-        long startNanos = System.nanoTime();
-        Undo healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
-        PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
-        healing.undo();
+        if (fault.kind() == FaultKind.FLOOD) {
+            load.flood(fault.get(Parameter.RECORDS_PER_SECOND), planned.durationMs());
+        } else {
+            long startNanos = System.nanoTime();
+            Undo healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
+            PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
+            healing.undo();
+        }
         record(planned, FaultPhase.HEAL, ids);
         return true;
     }

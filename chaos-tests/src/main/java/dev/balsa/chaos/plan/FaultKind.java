@@ -52,6 +52,8 @@ public enum FaultKind {
     CLOCK_DRIFT(Scope.ANY, Parameter.SPEED_PERCENT),
     MEMORY_LIMIT(Scope.SINGLE, Parameter.SIZE_MEBIBYTES),
     CPU_LIMIT(Scope.ANY, Parameter.SPEED_PERCENT),
+    /** A producer offers records to a topic of its own, whatever the target. */
+    FLOOD(Scope.ADDED, Parameter.RECORDS_PER_SECOND),
     /** Abandons a client without closing it and starts a replacement. */
     CRASH_CLIENT(Scope.CLIENT),
     WIPE_TWO_DISKS(Scope.OPERATOR),
@@ -76,7 +78,7 @@ public enum FaultKind {
     /** Halts a few of the target's replicas, until they have recovered by themselves. */
     HALT(Scope.SIMULATED, Parameter.PERSISTENT),
     /** The object store fails every call. With real processes it does so for all brokers, whatever the target. */
-    STORE_OUTAGE(Scope.STORE),
+    STORE_OUTAGE(Scope.ADDED),
     /** Work on the object store takes up to this long. */
     STORE_DELAY(Scope.SIMULATED, Parameter.DELAY_MS),
     /** Calls of the object store fail: without effect, after their effect, or seconds before it. */
@@ -116,8 +118,8 @@ public enum FaultKind {
         OPERATOR,
         /** Generated only by {@link SwarmPlan}, for the simulator. */
         SIMULATED,
-        /** Generated only by {@link StorePlan}. */
-        STORE,
+        /** Generated only by {@link StorePlan} or {@link OverloadPlan}. */
+        ADDED,
         /** Deliberately violates the guarantees to test the checkers. Never generated. */
         CONTROL
     }
@@ -147,7 +149,7 @@ public enum FaultKind {
 
     /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED && scope != Scope.STORE;
+        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED && scope != Scope.ADDED;
     }
 
     /** Whether the target's data is corrupted or lost and must be repaired from other replicas. */

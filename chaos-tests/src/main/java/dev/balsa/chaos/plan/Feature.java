@@ -69,7 +69,9 @@ public enum Feature {
     /** Worker threads pause between file operations, while their event loop runs. */
     WORKER_PAUSES(0.7),
     /** Replicas halt, and are reopened or rebuilt. */
-    HALTS(0.25);
+    HALTS(0.25),
+    /** Work takes CPU time, and floods meet brokers that are short of CPU or bandwidth. */
+    OVERLOAD(0.1);
 
     private final double probability;
 

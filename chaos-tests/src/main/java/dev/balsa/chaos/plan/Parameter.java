@@ -7,6 +7,7 @@ public enum Parameter {
     DELAY_MS(0, 600_000),
     JITTER_MS(0, 600_000),
     KILOBITS_PER_SECOND(1, Integer.MAX_VALUE),
+    RECORDS_PER_SECOND(1, 1_000_000),
     FLIPS(1, 1_000_000),
     SIZE_BYTES(1, Integer.MAX_VALUE),
     SIZE_MEBIBYTES(1, 1 << 20),

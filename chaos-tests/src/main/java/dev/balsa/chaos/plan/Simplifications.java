@@ -8,6 +8,7 @@ import java.util.Set;
 /** Generates narrower, shorter and weaker variants of a planned fault. */
 final class Simplifications {
     private static final Set<FaultKind> WEAKER_IF_HALVED = Set.of(
+            FaultKind.FLOOD,
             FaultKind.LOSS,
             FaultKind.DUPLICATE,
             FaultKind.REORDER,

@@ -31,6 +31,9 @@ public final class SwarmPlan {
         SwarmPlan plan = new SwarmPlan(seed, background);
         features.forEach(feature -> plan.addFaultsOf(feature, features));
         Plan drawn = new Plan(seed, background.durationMs(), plan.faults);
+        if (features.contains(Feature.OVERLOAD)) {
+            drawn = OverloadPlan.SIMULATED.addTo(drawn, background);
+        }
         return features.contains(Feature.STORE_FAULTS) ? StorePlan.addFaults(drawn, background) : drawn;
     }
 

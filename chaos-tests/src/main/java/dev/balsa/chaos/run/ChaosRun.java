@@ -14,6 +14,7 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.BulkLoad;
+import dev.balsa.chaos.workload.Flooder;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.TieredTopics;
@@ -157,6 +158,12 @@ public final class ChaosRun {
         }
         if (options.loads().contains(LoadKind.BULK)) {
             names.putAll(createTopic(cluster, RunOptions.TOPIC + BulkLoad.SUFFIX, BulkLoad.PARTITIONS, Map.of()));
+        }
+        if (PlanGenerator.kindsOf(options.plan()).contains(FaultKind.FLOOD)) {
+            // The floods of a long run would otherwise fill the disks.
+            Map<String, String> expiring = Map.of("segment.ms", "30000", "retention.ms", "30000");
+            names.putAll(
+                    createTopic(cluster, RunOptions.TOPIC + Flooder.TOPIC_SUFFIX, Load.FLOOD_PARTITIONS, expiring));
         }
         return names;
     }

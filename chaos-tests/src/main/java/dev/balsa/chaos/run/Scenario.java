@@ -3,6 +3,7 @@ package dev.balsa.chaos.run;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorPlan;
 import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.OverloadPlan;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
@@ -24,6 +25,7 @@ public enum Scenario {
     FAILOVER("kills, pauses, network partitions, power cuts and client crashes, all with every seed"),
     DISKS("full, slow, failing, corrupted, truncated, wiped or rolled-back disks"),
     SHORTAGE("limited memory, CPU, bandwidth and disk speed"),
+    OVERLOAD("floods of writes while CPU or bandwidth is short, with kills and pauses"),
     CLOCKS("wall clock jumps and drift, with killed and isolated brokers");
 
     private static final long MS_PER_OPERATOR_FAULT = 10_000;
@@ -52,20 +54,24 @@ public enum Scenario {
 
     /** Returns the faults that {@link #plan} adds to the random mix of {@link #kinds}. */
     public List<FaultKind> addedKinds() {
-        return this == OPERATOR
-                ? Stream.concat(OperatorScript.KINDS.stream(), Stream.of(FaultKind.BOOTSTRAP_CRASH))
-                        .toList()
-                : List.of();
+        return switch (this) {
+            case OPERATOR ->
+                Stream.concat(OperatorScript.KINDS.stream(), Stream.of(FaultKind.BOOTSTRAP_CRASH))
+                        .toList();
+            case OVERLOAD -> List.of(FaultKind.FLOOD, FaultKind.CPU_LIMIT, FaultKind.BANDWIDTH);
+            default -> List.of();
+        };
     }
 
     /** Generates this scenario's plan for a seed. */
     public Plan plan(long seed, PlanOptions options) {
-        if (this == FAILOVER) {
-            return PlanGenerator.generateWithAllKinds(seed, options);
-        }
-        return this == OPERATOR
-                ? OperatorPlan.generate(seed, options, (int) Math.ceilDiv(options.durationMs(), MS_PER_OPERATOR_FAULT))
-                : PlanGenerator.generate(seed, options);
+        return switch (this) {
+            case FAILOVER -> PlanGenerator.generateWithAllKinds(seed, options);
+            case OPERATOR ->
+                OperatorPlan.generate(seed, options, (int) Math.ceilDiv(options.durationMs(), MS_PER_OPERATOR_FAULT));
+            case OVERLOAD -> OverloadPlan.PROCESSES.addTo(PlanGenerator.generate(seed, options), options);
+            default -> PlanGenerator.generate(seed, options);
+        };
     }
 
     private Set<FaultKind> wanted() {
@@ -90,7 +96,7 @@ public enum Scenario {
                         FaultKind.REORDER,
                         FaultKind.BANDWIDTH,
                         FaultKind.RESET);
-            case OPERATOR -> EnumSet.of(FaultKind.KILL, FaultKind.PAUSE, FaultKind.CRASH_CLIENT);
+            case OPERATOR, OVERLOAD -> EnumSet.of(FaultKind.KILL, FaultKind.PAUSE, FaultKind.CRASH_CLIENT);
             case FAILOVER ->
                 EnumSet.of(
                         FaultKind.KILL,

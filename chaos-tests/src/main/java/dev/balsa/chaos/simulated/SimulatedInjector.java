@@ -270,6 +270,13 @@ final class SimulatedInjector {
                         new SimulatedLink.Degradation(
                                 fault.get(Parameter.DELAY_MS), fault.get(Parameter.JITTER_MS), 0, 0));
             case REORDER -> degrade(brokers, new SimulatedLink.Degradation(0, 0, 0, fault.get(Parameter.PERCENT)));
+            case BANDWIDTH -> limitRates(brokers, fault.get(Parameter.KILOBITS_PER_SECOND));
+            case CPU_LIMIT ->
+                forEach(
+                        brokers,
+                        broker -> machine(broker).addCpuLimit(fault.get(Parameter.SPEED_PERCENT)),
+                        broker -> machine(broker).removeCpuLimit(fault.get(Parameter.SPEED_PERCENT)));
+            case FLOOD -> OverloadWorkload.flood(context, fault.get(Parameter.RECORDS_PER_SECOND));
             case RESET -> forEach(brokers, network::reset, _ -> {});
             case DISK_FULL ->
                 forEach(
@@ -387,6 +394,13 @@ final class SimulatedInjector {
     private Runnable cut(List<Route> routes) {
         routes.forEach(route -> network.cut(route.from(), route.to()));
         return () -> routes.forEach(route -> network.heal(route.from(), route.to()));
+    }
+
+    private Runnable limitRates(List<Integer> brokers, int kilobitsPerSecond) {
+        return forEach(
+                isolation(brokers),
+                route -> network.link(route.from(), route.to()).bottleneck().addLimit(kilobitsPerSecond),
+                route -> network.link(route.from(), route.to()).bottleneck().removeLimit(kilobitsPerSecond));
     }
 
     private Runnable degrade(List<Integer> brokers, SimulatedLink.Degradation degradation) {

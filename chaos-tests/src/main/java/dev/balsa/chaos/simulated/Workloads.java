@@ -54,6 +54,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (cluster.has(Feature.SHORT_EXPIRY)) {
             all.add(new ShortExpiryWorkload(cluster));
         }
+        if (cluster.has(Feature.OVERLOAD)) {
+            all.add(new OverloadWorkload(cluster));
+        }
         if (cluster.has(Feature.TIERING) || backups != null) {
             all.add(new StoreWorkload(cluster));
         }

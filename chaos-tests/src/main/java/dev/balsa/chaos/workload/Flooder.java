@@ -25,6 +25,9 @@ import java.util.TreeMap;
  * fail or do not fit its buffer, and the history lists none of them.
  */
 public final class Flooder extends RawClient {
+    /** Follows the name of the main topic in that of the flooded one. */
+    public static final String TOPIC_SUFFIX = "-flood";
+
     private static final int MAX_WRITES_IN_FLIGHT = 5;
     private static final int MAX_BATCH_RECORDS = 8;
     private static final long ITERATION_MS = 10;

@@ -23,6 +23,11 @@ import java.util.stream.Stream;
 
 /** Runs the concurrent clients of the selected workloads, and the final read of all partitions. */
 public final class Load implements AutoCloseable {
+    /** The number of partitions of the topic that {@link #flood} writes to. */
+    public static final int FLOOD_PARTITIONS = 300;
+
+    private static final int FLOOD_RECORD_BYTES = 100;
+
     /** One such sender per partition measures its unavailability. */
     private static final Sender.Style STEADY = new Sender.Style(AckLevel.ALL, true, 1);
 
@@ -314,6 +319,21 @@ public final class Load implements AutoCloseable {
     public void crash(int pick) {
         List<ClientRunner> candidates = crashTargets.isEmpty() ? others : crashTargets;
         candidates.get(pick % candidates.size()).crash();
+    }
+
+    /** Blocks while a {@link Flooder} writes to its topic, which must exist. Notes the outcome in the history. */
+    public void flood(int recordsPerSecond, long durationMs) {
+        WorkloadContext topic = context.withTopic(context.topic() + Flooder.TOPIC_SUFFIX, FLOOD_PARTITIONS);
+        try (RealProcess<Flooder> process =
+                newProcess(host -> new Flooder(host, topic, recordsPerSecond, FLOOD_RECORD_BYTES))) {
+            long endMs = process.nowMs() + durationMs;
+            while (process.nowMs() < endMs) {
+                process.act();
+            }
+            Flooder flooder = process.client();
+            String outcome = "the flood wrote " + flooder.acknowledged() + " of " + flooder.offered() + " records";
+            context.history().event(new HistoryEvent.Note(outcome, null));
+        }
     }
 
     /** Reports that the cluster may lose what it acknowledges from now on. */

@@ -74,7 +74,8 @@ class PlanTextTest {
             "74 at 30ms for 10ms store-fork all",
             "75 at 30ms for 10ms halt(persistent) one(1)",
             "76 at 30ms for 10ms store-short-listings(50) one(1)",
-            "77 at 30ms for 10ms store-denied-deletes(100) one(1)");
+            "77 at 30ms for 10ms store-denied-deletes(100) one(1)",
+            "78 at 30ms for 10ms flood(5000) all");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

@@ -60,6 +60,12 @@ class SimulatedRunTest {
                 passing(22, SimulatedOptions.DEFAULT).traceHash());
     }
 
+    @Test
+    void overloadIsDeterministicAndPasses() {
+        SimulatedOptions options = SimulatedOptions.only(Feature.OVERLOAD, Feature.WORKER_PAUSES);
+        assertEquals(passing(1, options).traceHash(), passing(1, options).traceHash());
+    }
+
     /** In some seeds, a later write cancels every copy. */
     @Test
     void randomMixFinishesSegmentCopies() {
