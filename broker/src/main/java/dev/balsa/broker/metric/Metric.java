@@ -28,6 +28,12 @@ public enum Metric {
     PRODUCE_BYTES(Type.COUNTER, "Size of the acknowledged record batches, after compression.", "topic"),
     PRODUCE_DURATION_SECONDS(Type.HISTOGRAM, "Time from the validation of a batch to its acknowledgement.", "acks"),
     PRODUCE_ERRORS(Type.COUNTER, "Batches that failed. Clients retry many of them.", "reason"),
+    ADMISSION_WAITING_BATCHES(Type.GAUGE, "Produced batches that wait for their turn on an event loop."),
+    ADMISSION_DELAYED_BATCHES(
+            Type.COUNTER,
+            "Batches that have waited, and were then admitted, or dropped because they expired or their client disconnected.",
+            "outcome"),
+    ADMISSION_WAIT_SECONDS(Type.COUNTER, "Total time that those batches have waited."),
     FETCH_RECORDS(Type.COUNTER, "Records in the batches read from replicas on this broker.", "topic"),
     FETCH_BYTES(Type.COUNTER, "Size of the fetched record batches, after compression.", "topic"),
     FETCH_ERRORS(Type.COUNTER, "Partitions that failed in a fetch.", "reason"),

@@ -12,6 +12,7 @@ import dev.balsa.broker.api.admin.HistoryApi;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.api.admin.MetadataApi;
+import dev.balsa.broker.api.admin.MetadataPacer;
 import dev.balsa.broker.api.admin.MetadataPropagation;
 import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
@@ -27,6 +28,7 @@ import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.produce.Admission;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIdBlocks;
@@ -106,6 +108,9 @@ record ApplicationLayer(
         TransactionRegistrar registrar = transactions.registrar();
         var validation = new WriteValidation(
                 producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
+        var admission = new Admission(replication.host.loopExecutors(), replication.host::loopNumber, clock);
+        context.monitors().metrics.add(admission);
+        context.monitors().overloadSignals.add(admission::isDelaying);
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
@@ -148,6 +153,7 @@ record ApplicationLayer(
                         partitions,
                         producerIds,
                         validation,
+                        admission,
                         autoCreation,
                         memory.produce(),
                         clock,
@@ -174,7 +180,18 @@ record ApplicationLayer(
                 offsets,
                 transactions.api(),
                 transactions.producers(),
-                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access, interception),
+                new MetadataApi(
+                        metadata,
+                        leaders,
+                        control.session::isAlive,
+                        autoCreation,
+                        access,
+                        interception,
+                        new MetadataPacer(
+                                replication.host::probeLoops,
+                                threads::runUnlessStopped,
+                                threads::scheduleUnlessStopped,
+                                clock)),
                 admin,
                 queues.admin(),
                 new ConfigApi(

@@ -10,6 +10,7 @@ import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.produce.Admission;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.produce.WriteValidation;
@@ -56,6 +57,7 @@ class FrontEndTest implements LeaderLookup {
             router,
             ids,
             new WriteValidation(ids, world.coordinator, world.clock, world.clock, Runnable::run, RequestObserver.NONE),
+            new Admission(List.of(task -> world.group.execute(task)), _ -> 0, world.clock),
             TopicAutoCreation.DISABLED,
             budgets.produce(),
             world.clock,

@@ -8,6 +8,7 @@ import dev.balsa.broker.api.fetch.ReplicaSelector;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.produce.Admission;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.produce.WriteValidation;
@@ -89,6 +90,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                         world.clock,
                         task -> validations.execute(task),
                         RequestObserver.NONE),
+                new Admission(List.of(task -> world.group.execute(task)), _ -> 0, world.clock),
                 (access, names) -> topicCreation.ensure(access, names),
                 budget,
                 world.clock,

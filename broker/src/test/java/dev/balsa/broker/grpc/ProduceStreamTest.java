@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +67,21 @@ class ProduceStreamTest {
         client.stream.onCompleted();
         assertTrue(client.call.isCompleted());
         assertEquals(0, rpc.budget.usedBytes());
+    }
+
+    @Test
+    void streamIsNotReadWhileItsWritesAwaitAdmissionAndMemoryIsScarce() {
+        assertTrue(rpc.budget.tryAcquire(new ByteBudget.Share(), rpc.budget.limitBytes() / 2));
+        Client client = new Client(false);
+        client.sendWithoutRunning(
+                AckLevel.ACK_LEVEL_QUORUM,
+                Collections.nCopies(1_000, write("a", false)).toArray(PartitionWrite[]::new));
+        long usedBytes = rpc.budget.usedBytes();
+        client.sendWithoutRunning(AckLevel.ACK_LEVEL_QUORUM, write("b", false));
+        assertEquals(usedBytes, rpc.budget.usedBytes());
+
+        world.group.run();
+        assertEquals(1_001, ReplicaFixture.baseOffsets(world.group.entries()).size());
     }
 
     @Test

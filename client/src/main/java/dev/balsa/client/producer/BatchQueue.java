@@ -71,7 +71,13 @@ final class BatchQueue {
             }
         }
         while (ready.size() + queue.size() < context.settings().maxInFlight()) {
-            long dueMs = bufferDueMs(nowMs, idle && ready.isEmpty() && queue.isEmpty());
+            boolean isNext = ready.isEmpty() && queue.isEmpty();
+            PartitionBuffer.Head open = buffer.first();
+            if (open == null || (!isNext && !open.full())) {
+                // Compression closes a batch. A partial one keeps growing until those before it have been sent.
+                return Long.MAX_VALUE;
+            }
+            long dueMs = bufferDueMs(nowMs, idle && isNext);
             if (dueMs > nowMs) {
                 return dueMs;
             }

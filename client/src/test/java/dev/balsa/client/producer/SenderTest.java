@@ -15,6 +15,7 @@ import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.proto.v1.Reason;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -54,7 +55,7 @@ class SenderTest {
     void slowCallbackDefersTimeoutsToNextIteration() {
         try (FakeCluster cluster = new FakeCluster(1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
-            Sender sender = sender(cluster, channels);
+            Sender sender = sender(cluster, channels, "none");
             DeliveryFuture delivery = append(0);
             sender.runOnce();
 
@@ -71,7 +72,7 @@ class SenderTest {
     void slowCallbackDoesNotDeferTopicEviction() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BrokerChannels channels = new BrokerChannels(cluster.channels())) {
-            Sender sender = sender(cluster, channels);
+            Sender sender = sender(cluster, channels, "none");
             accumulator.beginFlush();
             DeliveryFuture delivery = append(0);
             await().pollInSameThread().until(() -> {
@@ -98,7 +99,7 @@ class SenderTest {
                 attempts.incrementAndGet();
                 return new WriteFault.Reject(Reason.REASON_THROTTLED);
             });
-            Sender sender = sender(cluster, channels);
+            Sender sender = sender(cluster, channels, "none");
             accumulator.beginFlush();
             List<DeliveryFuture> deliveries =
                     IntStream.range(0, partitions).mapToObj(this::append).toList();
@@ -123,6 +124,28 @@ class SenderTest {
         }
     }
 
+    @Test
+    void compressedBatchesGrowWhileNoneCanBeSent() {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
+                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
+            Sender sender = sender(cluster, channels, "lz4");
+            String topic = "later";
+            List<DeliveryFuture> deliveries = new ArrayList<>();
+            for (int i = 0; i < 10; i++) {
+                deliveries.add(accumulator.append(topic, 0, new OutgoingRecord(0, null, new byte[1], List.of(), null)));
+                timeMs += 100;
+                sender.runOnce();
+            }
+            cluster.createTopic(topic, 1);
+            await().pollInSameThread().until(() -> {
+                timeMs += 20;
+                sender.runOnce();
+                return deliveries.stream().allMatch(DeliveryFuture::isDone);
+            });
+            assertEquals(2, cluster.batches(new TopicPartition(topic, 0)));
+        }
+    }
+
     private boolean isAnswered() {
         return metrics.snapshot(budget, 0).get("requests-in-flight") == 0;
     }
@@ -141,9 +164,13 @@ class SenderTest {
         return accumulator.append(TOPIC, partition, new OutgoingRecord(0, null, new byte[1], List.of(), null));
     }
 
-    private Sender sender(FakeCluster cluster, BrokerChannels channels) {
+    private Sender sender(FakeCluster cluster, BrokerChannels channels, String compression) {
         ProducerSettings settings = ProducerSettings.of(
-                ProducerConfig.TABLE.read(Map.of(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, cluster.bootstrap())),
+                ProducerConfig.TABLE.read(Map.of(
+                        ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                        cluster.bootstrap(),
+                        ProducerConfig.COMPRESSION_TYPE_CONFIG,
+                        compression)),
                 NOPLogger.NOP_LOGGER);
         return new Sender(
                 settings,

@@ -17,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -361,7 +362,22 @@ public final class MultiRaftHost implements RaftHost {
         return loops.get(loopNumber(id));
     }
 
-    private int loopNumber(RaftGroupId id) {
+    /**
+     * Returns an executor for each event loop. It runs a task after the queued events and their effects, and so never
+     * in the iteration that has submitted it. A task must not throw.
+     */
+    public List<Executor> loopExecutors() {
+        return loops.stream()
+                .<Executor>map(loop -> task -> {
+                    GroupScan endOfIteration = new GroupScan(List.of(), _ -> {});
+                    var _ = endOfIteration.done().thenRun(() -> loop.execute(task));
+                    loop.scan(endOfIteration);
+                })
+                .toList();
+    }
+
+    /** Returns the position of the group's event loop in {@link #loopExecutors}. Thread-safe. */
+    public int loopNumber(RaftGroupId id) {
         return Math.floorMod(Long.hashCode(id.value()), loops.size());
     }
 

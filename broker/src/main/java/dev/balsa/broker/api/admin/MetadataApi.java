@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** This broker's view of brokers, topics and leaders. It is served from memory and may be stale. */
 public final class MetadataApi {
     private static final int MAX_AUTO_CREATED_TOPICS = 20_000;
+    private static final int MIN_PACED_PARTITIONS = 500;
 
     /**
      * @param alive as the controller last reported
@@ -60,6 +61,7 @@ public final class MetadataApi {
     private final TopicAutoCreation autoCreation;
     private final AccessControl accessControl;
     private final Interception interception;
+    private final MetadataPacer pacer;
 
     public MetadataApi(
             MetadataSource metadata,
@@ -67,7 +69,9 @@ public final class MetadataApi {
             IntPredicate isAlive,
             TopicAutoCreation autoCreation,
             AccessControl accessControl,
-            Interception interception) {
+            Interception interception,
+            MetadataPacer pacer) {
+        this.pacer = pacer;
         this.interception = interception;
         this.accessControl = accessControl;
         this.autoCreation = autoCreation;
@@ -139,7 +143,7 @@ public final class MetadataApi {
     }
 
     /**
-     * Runs a front end's handler of a client's metadata request, subject to request faults.
+     * Runs a front end's handler of a client's metadata request, subject to pacing or to request faults.
      *
      * @param topicNames as for {@link #describe}
      */
@@ -149,7 +153,7 @@ public final class MetadataApi {
             Futures.Start<T> handler,
             ErrorInjection<T> injection) {
         if (!interception.isEnabled()) {
-            return Futures.attempt(handler);
+            return isLarge(topicNames.get()) ? pacer.serve(context, handler) : Futures.attempt(handler);
         }
         Interception.Call call = interception.begin(context, Operation.METADATA, topicNames.get(), "", "", 0);
         return call.onRequest(List.of())
@@ -158,6 +162,14 @@ public final class MetadataApi {
                                         ? call.onResponse(List.of())
                                         : CompletableFuture.completedFuture(before))
                                 .thenCompose(error -> Futures.of(() -> injection.apply(response, error)))));
+    }
+
+    private boolean isLarge(List<String> topicNames) {
+        MetadataImage image = metadata.image();
+        Stream<TopicImage> topics = topicNames.isEmpty()
+                ? image.topics().values().stream()
+                : topicNames.stream().flatMap(name -> Stream.ofNullable(image.topic(name)));
+        return topics.mapToLong(topic -> topic.partitions().size()).sum() >= MIN_PACED_PARTITIONS;
     }
 
     /** As {@link #describe}, without visiting any topic. */

@@ -126,6 +126,7 @@ public final class ProduceApi {
             PartitionRouter router,
             ProducerIds producerIds,
             WriteValidation validation,
+            Admission admission,
             TopicAutoCreation topics,
             ByteBudget budget,
             MonotonicClock clock,
@@ -135,7 +136,7 @@ public final class ProduceApi {
         this.accessControl = accessControl;
         this.quotas = quotas;
         this.producerIds = producerIds;
-        this.shared = new WritePath.Dependencies(router, validation, topics, budget, clock, interception);
+        this.shared = new WritePath.Dependencies(router, validation, admission, topics, budget, clock, interception);
         this.partitioner = new KeyPartitioner(shared, accessControl);
     }
 
@@ -155,9 +156,10 @@ public final class ProduceApi {
     }
 
     /**
-     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort
-     * them. The response to a principal over its quota is delayed. Fails with {@code INVALID_REQUEST}, or with
-     * {@code THROTTLED} if the produce budget is exhausted or the principal is far over its quota.
+     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request drops only those
+     * that await {@link Admission}. The response to a principal over its quota is delayed. Fails with
+     * {@code INVALID_REQUEST}, or with {@code THROTTLED} if the produce budget is exhausted or the principal is far
+     * over its quota.
      *
      * @param forwarding sends the writes at the given positions to their leader; if null, they fail with
      *     {@code NOT_LEADER}

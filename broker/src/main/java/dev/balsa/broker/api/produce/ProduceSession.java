@@ -112,6 +112,7 @@ public final class ProduceSession {
         this.stream = stream;
         this.client = client;
         stream.onReady(() -> serial.execute(this::flush));
+        path.onAdmitted(() -> serial.execute(this::maybeRequestNext));
         context.onCancel(this::cancel);
         requestWithinQuota();
     }
@@ -169,7 +170,7 @@ public final class ProduceSession {
         serial.execute(() -> fail(error));
     }
 
-    /** Signals that the client is gone. In-flight writes continue, but their results are discarded. */
+    /** Signals that the client is gone. Admitted writes continue, but their results are discarded. */
     public void cancel() {
         serial.execute(() -> {
             closed = true;
@@ -289,7 +290,7 @@ public final class ProduceSession {
     private void maybeRequestNext() {
         boolean clientReads = outgoing.isEmpty() || stream.isReady();
         boolean hasCapacity = !exclusive && inFlightBytes < MAX_IN_FLIGHT_BYTES && unsentResults < MAX_UNSENT_RESULTS;
-        if (!closed && !requested && !halfClosed && clientReads && hasCapacity) {
+        if (!closed && !requested && !halfClosed && clientReads && hasCapacity && !path.isBackedUp()) {
             requested = true;
             requestWithinQuota();
         }

@@ -33,12 +33,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The path of every write, whether it is part of a single request or of a produce session: budget, topic creation,
- * authorization, routing, validation and forwarding. One instance serves one caller, whose writes it starts in order.
+ * authorization, routing, validation, admission and forwarding. One instance serves one caller, whose writes it starts
+ * in order.
  */
 final class WritePath {
     record Dependencies(
             PartitionRouter router,
             WriteValidation validation,
+            Admission admission,
             TopicAutoCreation topics,
             ByteBudget budget,
             MonotonicClock clock,
@@ -49,6 +51,7 @@ final class WritePath {
     private final ByteBudget.Share share;
     private final Quotas.Meter meter;
     private final TaskSequence sequence;
+    private final CallerAdmission admission;
 
     WritePath(Dependencies shared, RequestContext context, Quotas.Meter meter) {
         this.shared = shared;
@@ -56,6 +59,17 @@ final class WritePath {
         this.share = context.memory().produceShare();
         this.meter = meter;
         this.sequence = shared.validation().newSequence(context);
+        this.admission = new CallerAdmission(shared.admission(), context, shared.clock());
+    }
+
+    /** Whether a further request would only wait for admission, and take memory that other callers need. */
+    boolean isBackedUp() {
+        return admission.isWaiting() && shared.budget().isScarce();
+    }
+
+    /** See {@link CallerAdmission#onAdmitted}. */
+    void onAdmitted(Runnable handler) {
+        admission.onAdmitted(handler);
     }
 
     boolean isIntercepted() {
@@ -170,25 +184,30 @@ final class WritePath {
             prepared.add(
                     switch (remote == null ? target : remote.firstTarget(partition, target)) {
                         case Target.Local(PartitionReplica replica)
-                        when !isCharged -> WriteValidation.rejected(replica, overBudget(), deadlineNanos);
+                        when !isCharged -> WriteValidation.rejected(admission, replica, overBudget(), deadlineNanos);
                         case Target.Local(PartitionReplica replica) ->
                             shared.validation()
                                     .prepare(
                                             write,
                                             meter,
                                             shared.budget(),
+                                            admission,
                                             replica,
                                             request.acks(),
                                             deadlineNanos,
                                             registration);
                         case Target.Remote other ->
                             remote == null || !isCharged
-                                    ? WriteValidation.misrouted(remote == null ? other.notLeader() : overBudget())
+                                    ? misrouted(partition, remote == null ? other.notLeader() : overBudget())
                                     : remote.prepare(other.leader().leaderId(), prepared.size(), write.resume());
-                        case Target.Unavailable(Failure failure) -> WriteValidation.misrouted(failure);
+                        case Target.Unavailable(Failure failure) -> misrouted(partition, failure);
                     });
         }
         return prepared;
+    }
+
+    private Prepared misrouted(PartitionId partition, Failure failure) {
+        return admission.inOrder(partition, WriteValidation.misrouted(failure));
     }
 
     /**

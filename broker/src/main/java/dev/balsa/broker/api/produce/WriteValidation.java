@@ -91,6 +91,7 @@ public final class WriteValidation {
             ProduceApi.Write write,
             Quotas.Meter meter,
             ByteBudget budget,
+            CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -98,7 +99,7 @@ public final class WriteValidation {
         Failure otherTopic =
                 PartitionRouter.topicMismatch(replica, write.condition().topicId());
         if (otherTopic != null) {
-            return rejected(replica, otherTopic, deadlineNanos);
+            return rejected(admission, replica, otherTopic, deadlineNanos);
         }
         try {
             ProducePolicy policy = replica.producePolicy();
@@ -106,16 +107,23 @@ public final class WriteValidation {
             meter.charge(bytes.remaining());
             RecordBatch batch = BatchValidator.parse(bytes, policy);
             if (!BatchValidator.isExpensive(batch, policy)) {
-                return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
+                return accepted(
+                        validator.validate(batch, policy),
+                        write,
+                        admission,
+                        replica,
+                        acks,
+                        deadlineNanos,
+                        registration);
             }
             return new Prepared(
                     true,
                     (pipeline, done) -> validateOnPool(
-                                    batch, budget, policy, write, replica, acks, deadlineNanos, registration)
+                                    batch, budget, policy, write, admission, replica, acks, deadlineNanos, registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
-            return rejected(replica, e.failure(), deadlineNanos);
+            return rejected(admission, replica, e.failure(), deadlineNanos);
         }
     }
 
@@ -124,21 +132,26 @@ public final class WriteValidation {
             ByteBudget budget,
             ProducePolicy policy,
             ProduceApi.Write write,
+            CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
             @Nullable RequestRegistration registration) {
         if (clock.nanos() - deadlineNanos >= 0) {
-            return rejected(replica, ProducePath.throttled("the batch timed out before its validation"), deadlineNanos);
+            return rejected(
+                    admission,
+                    replica,
+                    ProducePath.throttled("the batch timed out before its validation"),
+                    deadlineNanos);
         }
         try {
             CheckedBatch checked = validator.validate(batch, policy);
-            Prepared accepted = accepted(checked, write, replica, acks, deadlineNanos, registration);
+            Prepared accepted = accepted(checked, write, admission, replica, acks, deadlineNanos, registration);
             return checked.sizeBytes() > 2 * batch.sizeBytes()
                     ? chargeGrowth(accepted, budget, checked.sizeBytes() - batch.sizeBytes())
                     : accepted;
         } catch (FailureException | RuntimeException e) {
-            return rejected(replica, Futures.failure(e), deadlineNanos);
+            return rejected(admission, replica, Futures.failure(e), deadlineNanos);
         }
     }
 
@@ -162,6 +175,7 @@ public final class WriteValidation {
     private Prepared accepted(
             CheckedBatch batch,
             ProduceApi.Write write,
+            CallerAdmission admission,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
@@ -177,17 +191,19 @@ public final class WriteValidation {
         producerIds.check(batch);
         return new Prepared(
                 false,
-                (pipeline, done) -> replica.produce(new ProduceWrite(
-                        batch,
-                        acks,
-                        write.leaderEpoch(),
-                        deadlineNanos,
-                        pipeline,
-                        write.resume(),
-                        write.acceptsUnknownProducer(),
-                        write.condition().endOffset(),
-                        registration == null ? null : registration.of(replica),
-                        observed(write, batch, acks, done))));
+                (pipeline, done) -> admission.produce(
+                        replica,
+                        new ProduceWrite(
+                                batch,
+                                acks,
+                                write.leaderEpoch(),
+                                deadlineNanos,
+                                pipeline,
+                                write.resume(),
+                                write.acceptsUnknownProducer(),
+                                write.condition().endOffset(),
+                                registration == null ? null : registration.of(replica),
+                                observed(write, batch, acks, done))));
     }
 
     private Consumer<ProduceOutcome> observed(
@@ -205,8 +221,10 @@ public final class WriteValidation {
     }
 
     /** The rejection goes through the replica's queue, so that it does not fail earlier writes. */
-    static Prepared rejected(PartitionReplica replica, Failure failure, long deadlineNanos) {
-        return new Prepared(false, (pipeline, done) -> replica.reject(pipeline, failure, deadlineNanos, done));
+    static Prepared rejected(CallerAdmission admission, PartitionReplica replica, Failure failure, long deadlineNanos) {
+        return admission.inOrder(
+                replica.partition(),
+                new Prepared(false, (pipeline, done) -> replica.reject(pipeline, failure, deadlineNanos, done)));
     }
 
     /** Rejects a write to a partition that this broker does not lead, or that the principal may not write to. */
