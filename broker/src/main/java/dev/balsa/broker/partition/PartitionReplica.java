@@ -638,7 +638,7 @@ public final class PartitionReplica implements TransactionParticipant {
         }
 
         @Override
-        public boolean mayQuiesce() {
+        public boolean usesSessions() {
             return true;
         }
 

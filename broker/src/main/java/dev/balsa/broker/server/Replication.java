@@ -53,7 +53,6 @@ final class Replication {
         transport =
                 context.resources().add("peer transport", openTransport(admission.withMaxBatchBytes(maxBatchBytes)));
         host = context.resources().add("Raft host", openHost(metadata));
-        host.enableQuiescence();
         inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
     }
 

@@ -106,7 +106,7 @@ final class LivenessPhase {
         await("all logs are equal, committed and durable", timeoutUs, this::hasConverged);
         checkStableLeadership();
         checkLogs();
-        if (cluster.context().quiesces()) {
+        if (cluster.context().usesSessions()) {
             checkQuiescence(timeoutUs);
         }
         components.history.close();

@@ -85,7 +85,7 @@ public final class Simulation {
             clients.start();
             readers.start();
             injector.schedule(plan);
-            if (context.quiesces()) {
+            if (context.hasIdlePeriods()) {
                 IdlePeriods.schedule(context, clients, readers);
             }
             queue.runUntil(context.environment().safetyUs());

@@ -37,7 +37,7 @@ final class Campaign {
      * election timeout: the group has no leader, and a response needs only a round trip and an fsync.
      */
     static int timeoutTicks(GroupState state) {
-        int max = state.settings.electionTicksMin();
+        int max = state.electionTimeoutTicks();
         return state.randomTicks((max + 1) / 2, max);
     }
 }

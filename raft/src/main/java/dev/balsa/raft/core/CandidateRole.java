@@ -6,12 +6,19 @@ import java.util.List;
 
 /** The candidate role: requests votes in a new term. */
 final class CandidateRole implements RoleState {
+    /** How often the timeout is extended while no voter has rejected the candidate. */
+    private static final int MAX_EXTENSIONS = 2;
+
     private final GroupState state;
+    private final RaftMessage.RequestVote request;
     private final VoteTally votes;
     private final long beginTick;
-    private final long deadlineTick;
+    private long deadlineTick;
+    private int extensionsLeft;
 
-    private CandidateRole(GroupState state) {
+    private CandidateRole(GroupState state, boolean transfer) {
+        this.request = new RaftMessage.RequestVote(state.term(), state.log.lastIndex(), state.log.lastTerm(), transfer);
+        this.extensionsLeft = state.liveness.usesSessions() ? MAX_EXTENSIONS : 0;
         this.state = state;
         this.votes = new VoteTally(state.configuration());
         this.beginTick = state.tick();
@@ -30,13 +37,11 @@ final class CandidateRole implements RoleState {
     static RoleState begin(GroupState state, boolean transfer, Effects out) {
         state.adoptTerm(state.term() + 1, out);
         state.vote(state.self, out);
-        CandidateRole role = new CandidateRole(state);
-        RaftMessage request =
-                new RaftMessage.RequestVote(state.term(), state.log.lastIndex(), state.log.lastTerm(), transfer);
+        CandidateRole role = new CandidateRole(state, transfer);
         List<ReplicaId> voters = state.configuration().voters();
         for (int i = 0; i < voters.size(); i++) {
             if (!voters.get(i).equals(state.self)) {
-                out.sendOncePersisted(voters.get(i), request);
+                out.sendOncePersisted(voters.get(i), role.request);
             }
         }
         return role;
@@ -49,7 +54,21 @@ final class CandidateRole implements RoleState {
 
     @Override
     public RoleState tick(Effects out) {
-        return state.tick() < deadlineTick ? this : Campaign.beginIfAllowed(state, out);
+        if (state.tick() < deadlineTick) {
+            return this;
+        }
+        if (extensionsLeft == 0) {
+            return Campaign.beginIfAllowed(state, out);
+        }
+        // The voters are slow, or a message was lost. A new term would discard the votes that are on their way.
+        extensionsLeft--;
+        deadlineTick = state.tick() + Campaign.timeoutTicks(state);
+        for (ReplicaId voter : state.configuration().voters()) {
+            if (state.isHardStateDurable() && !voter.equals(state.self) && votes.isPending(voter)) {
+                out.send(voter, request);
+            }
+        }
+        return this;
     }
 
     @Override
@@ -62,11 +81,12 @@ final class CandidateRole implements RoleState {
         return switch (message) {
             case RaftMessage.VoteResponse response -> {
                 votes.record(from, response.granted());
+                extensionsLeft = response.granted() ? extensionsLeft : 0;
                 yield evaluateVotes(out);
             }
             case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
             case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
-            case RaftMessage.Quiesce quiesce -> new FollowerRole(state).onMessage(from, quiesce, out);
+            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, join, out);
             case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
             case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
             // Late responses, such as those to the preceding pre-vote.
@@ -78,7 +98,7 @@ final class CandidateRole implements RoleState {
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
-                    RaftMessage.Quiescence _,
+                    RaftMessage.Liveness _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }

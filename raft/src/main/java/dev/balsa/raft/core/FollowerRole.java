@@ -4,6 +4,7 @@ import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.Priority;
 import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -19,11 +20,11 @@ final class FollowerRole implements RoleState {
     private long lastHelloTick = Long.MIN_VALUE / 2;
     private boolean mayFollowHint;
 
-    /** The latest round in which the leader asked this replica to quiesce. Valid while it is in a liveness session. */
-    private long quiescedRound;
+    /** The latest round that invited this replica. Valid while it is in a liveness session. */
+    private long invitedRound;
 
-    /** Whether the leader's last message was a sign of an active group, whose election is not paced. */
-    private boolean isActive;
+    /** The latest round of any heartbeat. Valid while the replica is in a liveness session. */
+    private long latestRound;
 
     private boolean isAwaitingPermit;
 
@@ -90,14 +91,7 @@ final class FollowerRole implements RoleState {
 
     /** New groups are not paced: their creation is, and a delay would let other replicas overtake the preferred one. */
     private boolean tryAcquirePermit() {
-        if (state.term() == 0 || !state.mayCampaign()) {
-            return true;
-        }
-        if (isActive) {
-            state.liveness.acquirePermit();
-            return true;
-        }
-        return state.liveness.tryAcquirePermit(priority);
+        return state.term() == 0 || !state.mayCampaign() || state.liveness.tryAcquirePermit(priority);
     }
 
     RoleState onPermit(Effects out) {
@@ -106,9 +100,9 @@ final class FollowerRole implements RoleState {
         }
         if (state.liveness.isInSession() && state.liveness.isLapsed()) {
             onSessionLapsed(out);
-        } else {
-            state.liveness.releasePermit();
+            return tick(out);
         }
+        state.liveness.releasePermit();
         return this;
     }
 
@@ -131,7 +125,7 @@ final class FollowerRole implements RoleState {
     }
 
     private void resetDeadline() {
-        deadlineTick = state.tick() + timeoutTicks;
+        deadlineTick = state.tick() + timeoutTicks + state.liveness.graceTicks();
         isAwaitingPermit = false;
     }
 
@@ -152,8 +146,7 @@ final class FollowerRole implements RoleState {
             }
             case RaftMessage.AppendEntries append -> {
                 if (acceptLeader(from, out)) {
-                    state.onLeaderCommit(append.commitIndex());
-                    AppendEntriesHandler.handle(state, from, append, out);
+                    onAppendEntries(from, append, out);
                 }
             }
             case RaftMessage.LeaderHint hint -> onLeaderHint(hint, out);
@@ -164,12 +157,12 @@ final class FollowerRole implements RoleState {
             }
             case RaftMessage.Heartbeat heartbeat -> {
                 if (acceptLeader(from, out)) {
-                    onHeartbeat(from, heartbeat, out);
+                    out.send(from, onHeartbeat(heartbeat, out));
                 }
             }
-            case RaftMessage.Quiesce quiesce -> {
+            case RaftMessage.JoinSession join -> {
                 if (acceptLeader(from, out)) {
-                    onQuiesce(from, quiesce, out);
+                    onJoinSession(from, join, out);
                 }
             }
             // Late responses to requests this replica sent in another role in this term.
@@ -181,7 +174,7 @@ final class FollowerRole implements RoleState {
                     RaftMessage.SnapshotProgress _,
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
-                    RaftMessage.Quiescence _,
+                    RaftMessage.Liveness _,
                     RaftMessage.ObserverHello _ -> {}
         }
         return this;
@@ -196,6 +189,7 @@ final class FollowerRole implements RoleState {
             out.mark("transfer-declined");
             return this;
         }
+        state.onLeaseRevoked();
         RoleState candidate = CandidateRole.begin(state, true, out);
         state.setCampaignReason(reason);
         return candidate;
@@ -221,55 +215,70 @@ final class FollowerRole implements RoleState {
         }
         state.onLeaderContact(from);
         resetDeadline();
-        isActive = true;
         state.liveness.releasePermit();
         return true;
     }
 
-    /** Responds without waiting for the disk: the response reports only entries that are already durable. */
-    private void onHeartbeat(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
-        // A delayed heartbeat must not end the quiescence that followed it: the leader would still count on it.
-        if (state.liveness.isInSession() && heartbeat.round() > quiescedRound) {
-            state.leaveSession();
-        }
-        respond(leader, heartbeat, out);
-    }
-
-    private void respond(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
-        state.onLeaderCommit(heartbeat.commitIndex());
-        long matchedIndex = state.acks.matchedIndex();
-        state.advanceCommit(Math.min(heartbeat.commitIndex(), matchedIndex), out);
-        long durableMatchIndex = state.acks.durableMatchIndex(state);
-        out.send(
-                leader,
-                new RaftMessage.HeartbeatResponse(
-                        state.term(), heartbeat.round(), durableMatchIndex, state.disk(), state.hasReaders()));
-    }
-
-    private void onQuiesce(ReplicaId leader, RaftMessage.Quiesce quiesce, Effects out) {
-        if (state.acks.durableMatchIndex(state) < quiesce.commitIndex()
-                || state.disk().capacity() == DiskState.Capacity.CONGESTED) {
-            out.mark("quiesce-declined");
-            respond(leader, new RaftMessage.Heartbeat(quiesce.term(), quiesce.round(), quiesce.commitIndex()), out);
+    private void onAppendEntries(ReplicaId leader, RaftMessage.AppendEntries append, Effects out) {
+        state.onLeaderCommit(append.commitIndex());
+        AppendEntriesHandler.handle(state, leader, append, out);
+        if (append.entries().isEmpty()) {
             return;
         }
-        state.advanceCommit(quiesce.commitIndex(), out);
-        quiescedRound = state.liveness.isInSession() ? Math.max(quiescedRound, quiesce.round()) : quiesce.round();
-        priority = successorRank() == 0 ? Priority.DESIGNATED : Priority.NORMAL;
-        boolean isUrgent = quiesce.hasWaitingClients() && priority == Priority.DESIGNATED;
-        state.liveness.join(leader, quiesce.endpoint(), state.term(), isUrgent ? Priority.CLIENTS : priority);
-        confirmSession(out);
+        if (append.entries().getLast().kind().priority() != EntryKind.Priority.CONTROL) {
+            state.liveness.onWrite();
+        }
+        if (state.liveness.isInSession() && state.disk().capacity() == DiskState.Capacity.CONGESTED) {
+            // No heartbeat is due whose response would tell the leader to pause.
+            out.send(leader, response(latestRound));
+        }
     }
 
-    /** Also serves as a question, since a replica that no longer leads responds with Wake. */
-    void confirmSession(Effects out) {
+    private RaftMessage.HeartbeatResponse onHeartbeat(RaftMessage.Heartbeat heartbeat, Effects out) {
+        latestRound = state.liveness.isInSession() ? Math.max(latestRound, heartbeat.round()) : heartbeat.round();
+        advanceCommit(heartbeat.commitIndex(), out);
+        return response(heartbeat.round());
+    }
+
+    private void advanceCommit(long leaderCommitIndex, Effects out) {
+        state.onLeaderCommit(leaderCommitIndex);
+        state.advanceCommit(Math.min(leaderCommitIndex, state.acks.matchedIndex()), out);
+    }
+
+    /** Need not wait for the disk, since it reports only entries that are already durable. */
+    private RaftMessage.HeartbeatResponse response(long round) {
+        return new RaftMessage.HeartbeatResponse(
+                state.term(), round, state.acks.durableMatchIndex(state), state.disk(), state.hasReaders());
+    }
+
+    private void onJoinSession(ReplicaId leader, RaftMessage.JoinSession join, Effects out) {
+        RaftMessage.HeartbeatResponse response = onHeartbeat(join.heartbeat(), out);
+        invitedRound = state.liveness.isInSession() ? Math.max(invitedRound, response.round()) : response.round();
+        priority = successorRank() == 0 ? Priority.DESIGNATED : Priority.NORMAL;
+        state.liveness.join(leader, join.endpoint(), state.term(), priority == Priority.DESIGNATED);
+        out.send(leader, new RaftMessage.JoinSessionResponse(response, state.liveness.sessionId()));
+    }
+
+    void onCommitNotice(RaftMessage.CommitNotice notice, Effects out) {
+        advanceCommit(notice.commitIndex(), out);
+        if (state.acks.matchedIndex() < notice.matchIndex()) {
+            // The leader has counted an acknowledgement from before a restart, and must probe this replica again.
+            state.liveness.wakeLeader();
+        }
+    }
+
+    /** Acts on the pre-vote of another replica, which this one has rejected. */
+    void onPreVoteRejected(ReplicaId candidate, Effects out) {
         ReplicaId leader = state.leader();
-        if (leader != null && state.liveness.isInSession()) {
-            isActive = false;
-            out.send(
-                    leader,
-                    new RaftMessage.QuiesceResponse(
-                            state.term(), quiescedRound, state.liveness.sessionId(), state.disk()));
+        if (leader == null || !state.liveness.isInSession()) {
+            return;
+        }
+        if (state.isStickyAgainst(candidate)) {
+            // One of the two has missed something. A replica that no longer leads responds with Wake.
+            out.send(leader, new RaftMessage.JoinSessionResponse(response(invitedRound), state.liveness.sessionId()));
+        } else if (state.liveness.isLapsed()) {
+            // This replica has the longer log, so it takes over the candidate's turn.
+            state.liveness.requestImmediatePermit();
         }
     }
 
@@ -281,9 +290,9 @@ final class FollowerRole implements RoleState {
         }
     }
 
-    /** The sender has ceased to lead in the current term. */
-    void onReleased(ReplicaId from, Effects out) {
-        if (state.liveness.isInSession() && from.equals(state.leader())) {
+    /** A delayed release must not undo a later invitation, on which the leader counts. */
+    void onReleased(ReplicaId from, long round, Effects out) {
+        if (state.liveness.isInSession() && from.equals(state.leader()) && round >= invitedRound) {
             out.mark("follower-released");
             state.leaveSession();
             resetDeadline();

@@ -206,6 +206,7 @@ final class GroupState {
         leader = currentLeader;
         leaderContactTick = tick;
         leaderSuspected = false;
+        liveness.onLeaderTraffic();
         priorLeaseEndTick = 0;
     }
 
@@ -253,17 +254,32 @@ final class GroupState {
         return campaignReason;
     }
 
-    /** Ends quiescence without the leader's consent. Stickiness continues from the last ping. */
+    /** Leaves the liveness session without the leader's consent. Stickiness continues from the last ping. */
     void withdrawFromSession() {
         leaderContactTick = leaderContactTick();
         leaderSuspected = isLeaderSuspected();
         liveness.withdraw();
     }
 
-    /** Ends quiescence because the leader no longer counts on the liveness session. */
+    /** Leaves the liveness session because the leader no longer counts on it. */
     void leaveSession() {
         leaderContactTick = leaderContactTick();
         liveness.leaveSession();
+    }
+
+    /**
+     * Call when the leader has sent TimeoutNow in the current term. It has then given up its lease, so this replica
+     * need not hold up the renewals of other groups with a withdrawal.
+     */
+    void onLeaseRevoked() {
+        if (liveness.isInSession()) {
+            leaveSession();
+        }
+    }
+
+    /** The minimum election timeout, extended while this event loop is short of CPU time. */
+    int electionTimeoutTicks() {
+        return settings.electionTicksMin() + liveness.graceTicks();
     }
 
     private long leaderContactTick() {

@@ -81,8 +81,8 @@ public sealed interface Input {
     /** The replica has been granted a permit to campaign or to act on a change of its liveness sessions. */
     record Permit() implements Input {}
 
-    /** A client waits for records on this leader. Needed only if {@link RaftCore#needsClientNotice}. */
-    record ClientWaiting() implements Input {}
+    /** A ping of this follower's liveness session has carried the leader's commit index. */
+    record LeaderCommit(RaftMessage.CommitNotice notice) implements Input {}
 
     /** This replica has begun or ceased to serve reads as a follower. Initially it serves none. */
     record ReadersChanged(boolean hasReaders) implements Input {}

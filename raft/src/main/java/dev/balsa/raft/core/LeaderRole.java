@@ -2,6 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
@@ -10,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader role: appends proposals, replicates them and commits entries that are durable on a majority. Steps down if
- * it loses its quorum or its disk stalls.
+ * it loses its quorum or makes no progress. It runs a timer only while work is outstanding or a follower is in no
+ * liveness session.
  */
 final class LeaderRole implements RoleState {
     private final GroupState state;
@@ -21,15 +23,18 @@ final class LeaderRole implements RoleState {
     private final Replicator replicator;
     private final LeadershipTransfer transfer;
     private final MembershipRules membership;
-    private final LeaderQuiescence quiescence;
+    private final LeaderLinks links;
+    private final StallDetector stalls;
     private final ReadIndexQueue reads = new ReadIndexQueue();
     private final int leaderTerm;
     private final long campaignTick;
     private final long beginTick;
     private long nextHeartbeatTick;
 
-    /** The round with which the leader woke for its current permit, or 0. */
-    private long permitRound;
+    private boolean isTimerStopped;
+
+    /** Whether the current permit is for inviting a follower whose broker has returned. */
+    private boolean isRelinking;
 
     private LeaderRole(GroupState state, long campaignTick) {
         this.state = state;
@@ -39,7 +44,8 @@ final class LeaderRole implements RoleState {
         this.replicator = new Replicator(state, rounds);
         this.transfer = new LeadershipTransfer(state, peers);
         this.membership = new MembershipRules(state, peers);
-        this.quiescence = new LeaderQuiescence(state, peers);
+        this.links = new LeaderLinks(state, peers);
+        this.stalls = new StallDetector(state, peers);
         this.leaderTerm = state.term();
         this.campaignTick = campaignTick;
         this.beginTick = state.tick();
@@ -57,7 +63,7 @@ final class LeaderRole implements RoleState {
         LeaderRole role = new LeaderRole(state, campaignTick);
         role.peers.syncWithConfiguration(state, role.rounds.latest());
         role.log.appendNoop(out);
-        role.beginPeriodicRound(false, out);
+        role.beginPeriodicRound(out);
         return role;
     }
 
@@ -67,7 +73,6 @@ final class LeaderRole implements RoleState {
     }
 
     RoleState onRequest(Input.Request request, Effects out) {
-        wake(out);
         switch (request) {
             case Input.ChangeMembership change -> {
                 return changeMembership(change, out);
@@ -101,6 +106,9 @@ final class LeaderRole implements RoleState {
             return;
         }
         long firstIndex = log.append(proposals, out);
+        if (proposals.getFirst().priority() != EntryKind.Priority.CONTROL) {
+            state.liveness.onWrite();
+        }
         out.addResult(new Effects.Result.Proposed(propose.token(), firstIndex, state.term()));
         replicateToAll(out);
     }
@@ -113,15 +121,23 @@ final class LeaderRole implements RoleState {
 
     @Override
     public RoleState tick(Effects out) {
-        if (quiescence.isQuiescent()) {
+        if (isQuiescent()) {
+            stopTimer(out);
             return this;
         }
-        if (state.isDiskStalled()) {
+        startTimer();
+        if (state.tick() >= stalls.diskDeadline()) {
             out.mark("stalled-disk-leader-resigns");
             return FollowerRole.afterStepDown(state, CampaignReason.DISK);
         }
         if (state.tick() >= checkQuorumDeadline()) {
             out.mark("leader-without-majority-resigns");
+            return FollowerRole.afterStepDown(state, CampaignReason.QUORUM_LOST);
+        }
+        if (reads.isEmpty() && state.commitIndex() == state.log.lastIndex()) {
+            stalls.onProgress();
+        } else if (stalls.isGroupStuck()) {
+            out.mark("stuck-leader-resigns");
             return FollowerRole.afterStepDown(state, CampaignReason.QUORUM_LOST);
         }
         expireObservers(out);
@@ -133,7 +149,7 @@ final class LeaderRole implements RoleState {
             return next;
         }
         if (state.tick() >= nextHeartbeatTick) {
-            beginPeriodicRound(quiescence.isIdle() && mayQuiesce(), out);
+            beginPeriodicRound(out);
         }
         return this;
     }
@@ -141,12 +157,12 @@ final class LeaderRole implements RoleState {
     /** Observer expiry and transfer timeouts are checked on every tick. */
     @Override
     public long dueTick() {
-        if (quiescence.isQuiescent()) {
+        if (isTimerStopped) {
             return RaftCore.NEVER;
         }
         return transfer.isInProgress() || !peers.observers().isEmpty()
                 ? state.tick() + 1
-                : Math.min(nextHeartbeatTick, Math.min(checkQuorumDeadline(), state.diskStalledTick()));
+                : Math.min(nextHeartbeatTick, Math.min(checkQuorumDeadline(), stalls.diskDeadline()));
     }
 
     /**
@@ -154,24 +170,81 @@ final class LeaderRole implements RoleState {
      * never reaches it.
      */
     private long checkQuorumDeadline() {
-        return Math.max(tracker.contactTick(), beginTick) + state.settings.electionTicksMin();
-    }
-
-    private boolean mayQuiesce() {
-        return state.isVoter() && reads.isEmpty() && !transfer.isInProgress() && !transfer.hasSentTimeoutNow();
-    }
-
-    private void beginPeriodicRound(boolean quiesces, Effects out) {
-        if (!quiesces) {
-            quiescence.cancel();
+        if (links.coverMajority()) {
+            return RaftCore.NEVER;
         }
-        nextHeartbeatTick = state.tick() + state.settings.heartbeatTicks();
+        return Math.max(tracker.contactTick(), beginTick) + state.electionTimeoutTicks();
+    }
+
+    /** Whether nothing is outstanding, and liveness sessions watch every member. */
+    boolean isQuiescent() {
+        long lastIndex = state.log.lastIndex();
+        if (state.commitIndex() < lastIndex
+                || state.durability.durableIndex() < lastIndex
+                || !reads.isEmpty()
+                || transfer.isInProgress()
+                || transfer.hasSentTimeoutNow()
+                || !peers.observers().isEmpty()) {
+            return false;
+        }
+        List<PeerProgress> members = peers.members();
+        for (int i = 0; i < members.size(); i++) {
+            PeerProgress peer = members.get(i);
+            if (peer.link() == null || !(peer.isAbsent() || peer.isSettled(lastIndex))) {
+                return false;
+            }
+        }
+        return links.coverMajority();
+    }
+
+    private void startTimer() {
+        if (isTimerStopped) {
+            isTimerStopped = false;
+            // The input that has caused this tick came during the previous one.
+            nextHeartbeatTick = state.tick() + state.settings.heartbeatTicks() - 1;
+            stalls.onProgress();
+        }
+    }
+
+    private void stopTimer(Effects out) {
+        isTimerStopped = true;
+        reviewMembers(out);
+    }
+
+    private void reviewMembers(Effects out) {
         membership.onRoundStart();
+        List<PeerProgress> members = peers.members();
+        for (int i = 0; i < members.size(); i++) {
+            PeerProgress peer = members.get(i);
+            if (peer.isAbsent() && peer.hasPipelinedAppends() && links.coverMajority()) {
+                replicator.onPeerUnreachable(peer, out);
+            } else if (membership.isCaughtUp(peer)) {
+                peer.onCaughtUp();
+            }
+        }
+    }
+
+    /** Sends nothing to a member that is in a live session and keeps up. */
+    private void beginPeriodicRound(Effects out) {
+        startTimer();
+        nextHeartbeatTick = state.tick() + state.settings.heartbeatTicks();
+        reviewMembers(out);
         long round = rounds.beginPeriodic(state.tick());
-        beginPeriodicRound(peers.members(), round, quiesces, out);
-        beginPeriodicRound(peers.observers(), round, quiesces, out);
-        if (quiesces) {
-            quiescence.beginRound(round, out);
+        boolean needsQuorum = !reads.isEmpty() || !links.coverMajority() || stalls.isInDoubt();
+        for (PeerProgress peer : peers.members()) {
+            if (peer.isAbsent() && !needsQuorum) {
+                continue;
+            }
+            if (peer.link() == null && state.liveness.usesSessions()) {
+                links.invite(peer, heartbeat(peer, round), out);
+            } else if (peer.countQuietRound(state.log.lastIndex()) || needsQuorum) {
+                out.send(peer.id, heartbeat(peer, round));
+            }
+            replicator.onRoundStart(peer, out);
+        }
+        for (PeerProgress observer : peers.observers()) {
+            out.send(observer.id, heartbeat(observer, round));
+            replicator.onRoundStart(observer, out);
         }
         if (hasCommittedInTerm()) {
             reads.onRoundStart(round, state.commitIndex());
@@ -179,26 +252,13 @@ final class LeaderRole implements RoleState {
         transfer.maybeSendTimeoutNow(out);
     }
 
-    private void beginPeriodicRound(List<PeerProgress> recipients, long round, boolean quiesces, Effects out) {
-        for (int i = 0; i < recipients.size(); i++) {
-            PeerProgress peer = recipients.get(i);
-            if (!quiesces) {
-                sendHeartbeat(peer, round, out);
-            }
-            replicator.onRoundStart(peer, out);
-            if (membership.isCaughtUp(peer)) {
-                peer.onCaughtUp();
-            }
-        }
-    }
-
-    private void sendHeartbeat(PeerProgress peer, long round, Effects out) {
+    private RaftMessage.Heartbeat heartbeat(PeerProgress peer, long round) {
         // Cap at the match index: beyond it, the peer may have conflicting entries. The peer caps it too, and one
         // with readers needs the real index to notice that it lags. If its responses are lost, it cannot say so.
         boolean mayHaveReaders =
                 peer.hasReaders() || state.tick() - peer.contactTick() >= state.settings.electionTicksMin();
         long commitIndex = mayHaveReaders ? state.commitIndex() : Math.min(state.commitIndex(), peer.matchIndex());
-        out.send(peer.id, new RaftMessage.Heartbeat(state.term(), round, commitIndex));
+        return new RaftMessage.Heartbeat(state.term(), round, commitIndex);
     }
 
     private void expireObservers(Effects out) {
@@ -211,83 +271,75 @@ final class LeaderRole implements RoleState {
         }
     }
 
-    // ---- quiescence ---------------------------------------------------------------------------------------------
+    // ---- liveness sessions --------------------------------------------------------------------------------------
 
-    boolean isQuiescent() {
-        return quiescence.isQuiescent();
-    }
-
-    /** Resumes the heartbeats, in the same term. The read lease continues from the last pings. */
-    void wake(Effects out) {
-        if (quiescence.cancel()) {
-            out.mark("leader-woke");
-            beginPeriodicRound(false, out);
+    /** Stops counting on the session of a member that has sent Wake, and invites it again. */
+    void onWake(ReplicaId from, Effects out) {
+        PeerProgress peer = peers.find(from);
+        if (peer != null) {
+            boolean wasLinked = peer.link() != null;
+            peer.unlink();
+            if (wasLinked) {
+                beginPeriodicRound(out);
+            }
         }
     }
 
-    /** Wakes a quiescent leader when a member campaigns, since that member has missed the pings or restarted. */
-    void onCampaignOf(ReplicaId candidate, Effects out) {
-        if (peers.find(candidate) != null) {
-            wake(out);
+    /** A member that campaigns or sends a hello has missed the pings, or has restarted. */
+    void onLeaderUnknownTo(ReplicaId member, Effects out) {
+        PeerProgress peer = peers.find(member);
+        if (peer != null && peer.link() != null) {
+            onWake(member, out);
         }
     }
 
+    /** The next tick acts on the other changes of a session, such as the loss of the majority. */
     void onPermit(Effects out) {
-        if (quiescence.mustWake()) {
-            wake(out);
-            permitRound = rounds.latest();
+        if (links.unlinkEnded()) {
+            isRelinking = true;
+            beginPeriodicRound(out);
         } else {
             state.liveness.releasePermit();
         }
     }
 
-    private void maybeReleasePermit() {
-        if (permitRound > 0 && peers.members().stream().allMatch(peer -> peer.ackedRound() >= permitRound)) {
-            permitRound = 0;
-            state.liveness.releasePermit();
-        }
-    }
-
-    boolean needsClientNotice() {
-        return quiescence.owesAnnouncement();
-    }
-
-    void onClientWaiting(Effects out) {
-        quiescence.onClientWaiting(out);
-    }
-
-    private void onQuiesceResponse(ReplicaId from, RaftMessage.QuiesceResponse response, Effects out) {
-        PeerProgress peer = recordContact(from, out);
-        if (peer == null || response.round() > rounds.latest() || !peer.isOwnRound(response.round())) {
+    private void onJoinSessionResponse(ReplicaId from, RaftMessage.JoinSessionResponse joined, Effects out) {
+        RaftMessage.HeartbeatResponse response = joined.response();
+        PeerProgress peer = peers.find(from);
+        if (peer == null || !state.configuration().isMember(from)) {
+            out.send(from, new RaftMessage.Wake(state.term(), rounds.latest(), RaftMessage.Wake.NO_ACK));
             return;
         }
-        if (response.round() >= peer.ackedRound()) {
-            replicator.onDiskState(peer, response.disk(), out);
+        onHeartbeatResponse(from, response, out);
+        if (response.round() > rounds.latest() || !links.onJoined(peer, joined, out)) {
+            return;
         }
-        peer.onHeartbeatAck(response.round());
-        quiescence.onResponse(peer, response, out);
+        if (peer.hasLostMatchBeforeJoining(response.durableIndex())) {
+            replicator.onMatchLost(peer, out);
+        }
+        links.announceCommit(peer);
+        if (isRelinking && links.areAllLinked()) {
+            isRelinking = false;
+            state.liveness.releasePermit();
+        }
     }
 
     // ---- messages -----------------------------------------------------------------------------------------------
 
     @Override
     public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
-        if (quiescence.isQuiescent()) {
-            // Nothing is in flight, so this is a late response. A peer that needs the leader sends Wake or campaigns.
-            return this;
-        }
         switch (message) {
-            case RaftMessage.QuiesceResponse response -> onQuiesceResponse(from, response, out);
+            case RaftMessage.JoinSessionResponse response -> onJoinSessionResponse(from, response, out);
             case RaftMessage.AppendAccepted accepted -> onAppendAccepted(from, accepted, out);
             case RaftMessage.AppendRejected rejected -> {
-                PeerProgress peer = recordContact(from, out);
+                PeerProgress peer = recordReplication(from, out);
                 if (peer != null) {
                     replicator.onAppendRejected(peer, rejected, out);
                 }
             }
             case RaftMessage.HeartbeatResponse response -> onHeartbeatResponse(from, response, out);
             case RaftMessage.SnapshotProgress progress -> {
-                PeerProgress peer = recordContact(from, out);
+                PeerProgress peer = recordReplication(from, out);
                 if (peer != null) {
                     replicator.onSnapshotProgress(peer, progress, out);
                 }
@@ -295,7 +347,7 @@ final class LeaderRole implements RoleState {
             case RaftMessage.AppendEntries _,
                     RaftMessage.Heartbeat _,
                     RaftMessage.InstallSnapshot _,
-                    RaftMessage.Quiesce _ -> out.mark("second-leader-of-term-dropped");
+                    RaftMessage.JoinSession _ -> out.mark("second-leader-of-term-dropped");
             // Late responses to the election.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.VoteResponse _,
@@ -303,14 +355,14 @@ final class LeaderRole implements RoleState {
                     RaftMessage.RequestVote _,
                     RaftMessage.TimeoutNow _,
                     RaftMessage.LeaderHint _,
-                    RaftMessage.Quiescence _,
+                    RaftMessage.Liveness _,
                     RaftMessage.ObserverHello _ -> {}
         }
         return stepDownIfRemoved(out);
     }
 
     private void onAppendAccepted(ReplicaId from, RaftMessage.AppendAccepted accepted, Effects out) {
-        PeerProgress peer = recordContact(from, out);
+        PeerProgress peer = recordReplication(from, out);
         if (peer == null || isBeyondLog(accepted.durableIndex(), out)) {
             return;
         }
@@ -328,9 +380,11 @@ final class LeaderRole implements RoleState {
         }
         replicator.replicate(peer, out);
         replicator.sendCommit(peer, out);
+        links.announceCommit(peer);
     }
 
     private void onMatchAdvanced(Effects out) {
+        stalls.onStored();
         maybeCommit(out);
         transfer.maybeSendTimeoutNow(out);
     }
@@ -353,7 +407,9 @@ final class LeaderRole implements RoleState {
         }
         peer.onHeartbeatAck(response.round());
         peer.setHasReaders(response.hasReaders());
-        maybeReleasePermit();
+        if (rounds.isKnown(response.round())) {
+            peer.renew(rounds.sentTick(response.round()));
+        }
         advanceReads(out);
         // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
         // peer.
@@ -364,6 +420,7 @@ final class LeaderRole implements RoleState {
         }
         if (peer.advanceMatch(response.durableIndex())) {
             onMatchAdvanced(out);
+            links.announceCommit(peer);
         }
         if (acksPeriodicRound && peer.isProbeLost(rounds.latestPeriodic())) {
             replicator.repeatProbe(peer, out);
@@ -390,16 +447,24 @@ final class LeaderRole implements RoleState {
         return peer;
     }
 
+    private @Nullable PeerProgress recordReplication(ReplicaId from, Effects out) {
+        PeerProgress peer = recordContact(from, out);
+        if (peer != null) {
+            peer.recordReplication(state.tick());
+        }
+        return peer;
+    }
+
     /** Registers a non-member that wants to replicate the log. Observers are tracked only in this leader's memory. */
     void onObserverHello(ReplicaId from, RaftMessage.ObserverHello hello, Effects out) {
         if (hello.term() > state.term()) {
             out.mark("hello-of-later-term-ignored");
             return;
         }
-        wake(out);
         PeerProgress known = peers.find(from);
         if (known != null) {
             known.recordContact(state.tick());
+            onLeaderUnknownTo(from, out);
             return;
         }
         if (peers.observers().size() >= PeerSet.MAX_OBSERVERS) {
@@ -453,7 +518,6 @@ final class LeaderRole implements RoleState {
     }
 
     List<PeerStatus> peers() {
-        quiescence.refresh();
         List<PeerStatus> statuses = new ArrayList<>();
         for (PeerProgress peer : peers.members()) {
             boolean isVoter = state.configuration().isVoter(peer.id);
@@ -466,7 +530,6 @@ final class LeaderRole implements RoleState {
     }
 
     int inSyncVoters(long index) {
-        quiescence.refresh();
         Configuration voters = state.configuration();
         int count = voters.isVoter(state.self) ? 1 : 0;
         for (PeerProgress peer : peers.members()) {
@@ -476,7 +539,6 @@ final class LeaderRole implements RoleState {
     }
 
     List<Integer> outOfSyncBrokers(long index) {
-        quiescence.refresh();
         List<Integer> brokers = new ArrayList<>();
         for (PeerProgress peer : peers.members()) {
             if (!isInSyncVoter(peer, index)) {
@@ -488,7 +550,7 @@ final class LeaderRole implements RoleState {
 
     private boolean isInSyncVoter(PeerProgress peer, long index) {
         return peer.state() == PeerProgress.State.REPLICATE
-                && !quiescence.isSilent(peer)
+                && !peer.isAbsent()
                 && index <= peer.matchIndex()
                 && state.tick() - peer.contactTick() < state.settings.electionTicksMax()
                 && state.configuration().isVoter(peer.id);
@@ -526,7 +588,7 @@ final class LeaderRole implements RoleState {
         List<PeerProgress> members = peers.members();
         for (int i = 0; i < members.size(); i++) {
             if (state.configuration().isVoter(members.get(i).id)) {
-                sendHeartbeat(members.get(i), round, out);
+                out.send(members.get(i).id, heartbeat(members.get(i), round));
             }
         }
         reads.onRoundStart(round, state.commitIndex());
@@ -539,7 +601,6 @@ final class LeaderRole implements RoleState {
     }
 
     void nominateSuccessor(CampaignReason reason, Effects out) {
-        quiescence.cancel();
         transfer.nominate(reason, out);
     }
 
@@ -559,13 +620,14 @@ final class LeaderRole implements RoleState {
 
     @Override
     public RoleState onPersisted(Effects out) {
+        stalls.onStored();
         maybeCommit(out);
         return stepDownIfRemoved(out);
     }
 
     void onPeerUnreachable(ReplicaId replica, Effects out) {
         PeerProgress peer = peers.find(replica);
-        if (peer != null && !quiescence.isQuiescent()) {
+        if (peer != null && (peer.link() == null || !peer.isSettled(state.log.lastIndex()))) {
             replicator.onPeerUnreachable(peer, out);
         }
     }
@@ -596,13 +658,18 @@ final class LeaderRole implements RoleState {
         if (index <= before || state.log.termAt(index) != state.term()) {
             return;
         }
+        if (state.log.termOrUnknown(before) != state.term()) {
+            // The election is complete.
+            state.liveness.releasePermit();
+        }
         log.onCommit(before, index);
         state.advanceCommit(index, out);
-        state.liveness.releasePermit();
+        stalls.onProgress();
         advanceReads(out);
         List<PeerProgress> members = peers.members();
         for (int i = 0; i < members.size(); i++) {
             replicator.sendCommit(members.get(i), out);
+            links.announceCommit(members.get(i));
         }
     }
 
@@ -625,10 +692,9 @@ final class LeaderRole implements RoleState {
         long round = tracker.ackedRound(rounds.latest());
         // Fall back to the election if no round is acknowledged yet or its send tick is no longer recorded.
         long roundTick = rounds.isKnown(round) ? rounds.sentTick(round) : campaignTick;
-        if (!state.liveness.mayQuiesce()) {
+        if (!state.liveness.usesSessions()) {
             return roundTick;
         }
-        quiescence.refresh();
         return Math.max(roundTick, tracker.renewedTick());
     }
 }

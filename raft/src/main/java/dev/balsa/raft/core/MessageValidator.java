@@ -39,8 +39,8 @@ final class MessageValidator {
             case RaftMessage.SnapshotProgress m -> m.term() >= 1 && m.position() >= 0;
             case RaftMessage.LeaderHint m -> m.term() >= 1;
             case RaftMessage.TimeoutNow m -> m.term() >= 1;
-            case RaftMessage.Quiesce m -> m.term() >= 1 && m.round() >= 1 && m.commitIndex() >= 1;
-            case RaftMessage.QuiesceResponse m -> m.term() >= 1 && m.round() >= 1 && m.session() != 0;
+            case RaftMessage.JoinSession m -> isWellFormed(m.heartbeat());
+            case RaftMessage.JoinSessionResponse m -> isWellFormed(m.response()) && m.session() != 0;
             case RaftMessage.Wake m -> m.term() >= 1;
             // These are for the host, not for a group.
             case RaftMessage.Ping _, RaftMessage.Pong _, RaftMessage.WakeAck _ -> false;

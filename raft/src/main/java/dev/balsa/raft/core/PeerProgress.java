@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.liveness.Link;
 import dev.balsa.raft.log.DiskState;
 import org.jspecify.annotations.Nullable;
 
@@ -79,8 +80,26 @@ final class PeerProgress {
     /** The latest heartbeat round the peer acknowledged, or 0. Used for ReadIndex and the read lease. */
     private long ackedRound;
 
-    /** The send tick of the latest ping that the peer accepted as a heartbeat while quiescent, or 0. */
+    /** The send tick of the latest heartbeat, or ping of a former link, that the peer accepted; or 0. */
     private long renewedTick;
+
+    /** The tick of the last response to a ping of a former link. */
+    private long pongTick;
+
+    /** The tick of the last response to entries or to a snapshot. */
+    private long replicationTick;
+
+    /** Null while the peer needs periodic heartbeats. */
+    private @Nullable Link link;
+
+    /** The first round that has invited the peer since it was unlinked, or 0. Earlier responses promise nothing. */
+    private long invitedRound;
+
+    /** The value of {@link #matchIndex} at {@link #invitedRound}. */
+    private long matchAtInvitation;
+
+    /** Consecutive periodic rounds at which the peer lacked entries and its match index had not advanced. */
+    private int quietRounds;
 
     /** The value of {@link #matchIndex} when the latest periodic round started. */
     private long matchAtRoundStart;
@@ -152,21 +171,100 @@ final class PeerProgress {
         return probeInFlight;
     }
 
+    /** The tick of the peer's last message in this group, or of its last response to a ping. */
     long contactTick() {
+        return Math.max(Math.max(contactTick, pongTick), link == null ? 0 : link.contactTick());
+    }
+
+    /** The tick of the peer's last message in this group. */
+    long responseTick() {
         return contactTick;
     }
 
     void recordContact(long tick) {
         contactTick = tick;
+        if (link != null) {
+            link.onTraffic();
+        }
     }
 
-    void onPongs(long respondedTick, long acceptedTick) {
-        contactTick = Math.max(contactTick, respondedTick);
-        renewedTick = Math.max(renewedTick, acceptedTick);
+    long replicationTick() {
+        return replicationTick;
+    }
+
+    void recordReplication(long tick) {
+        replicationTick = tick;
+    }
+
+    void renew(long sentTick) {
+        renewedTick = Math.max(renewedTick, sentTick);
     }
 
     long renewedTick() {
-        return renewedTick;
+        return link == null ? renewedTick : Math.max(renewedTick, link.renewedTick());
+    }
+
+    // ---- liveness session ---------------------------------------------------------------------------------------
+
+    @Nullable
+    Link link() {
+        return link;
+    }
+
+    boolean hasLiveLink() {
+        return link != null && link.isLive();
+    }
+
+    /** Whether the peer's broker does not respond, or has returned and the group has had no permit to react. */
+    boolean isAbsent() {
+        return link != null && !link.isLive();
+    }
+
+    void onInvited(long round) {
+        if (invitedRound == 0) {
+            invitedRound = round;
+            matchAtInvitation = matchIndex;
+        }
+    }
+
+    boolean awaitsJoin(long responseRound) {
+        return link == null && invitedRound > 0 && responseRound >= invitedRound;
+    }
+
+    /** As {@link #hasLostMatch}, for the response to any invitation, however slow. */
+    boolean hasLostMatchBeforeJoining(long durableIndex) {
+        return state == State.REPLICATE && durableIndex < matchAtInvitation;
+    }
+
+    void setLink(Link joined) {
+        link = joined;
+    }
+
+    /** Stops counting on the liveness session. The pings that the peer has accepted so far still count. */
+    void unlink() {
+        invitedRound = 0;
+        if (link != null) {
+            pongTick = Math.max(pongTick, link.contactTick());
+            renewedTick = Math.max(renewedTick, link.renewedTick());
+            link.close();
+            link = null;
+        }
+    }
+
+    /** Whether the peer has stored the log up to this index, and has nothing to report. */
+    boolean isSettled(long lastIndex) {
+        return state == State.REPLICATE && matchIndex == lastIndex && disk.capacity() != DiskState.Capacity.CONGESTED;
+    }
+
+    /**
+     * Called before {@link #onRoundStart}. Returns whether a peer with a live link needs a heartbeat all the same, to
+     * resume its replication. A peer that is merely slow gets few, since they would add to its load.
+     */
+    boolean countQuietRound(long lastIndex) {
+        quietRounds = isSettled(lastIndex) || matchIndex != matchAtRoundStart ? 0 : quietRounds + 1;
+        return state != State.REPLICATE
+                || disk.capacity() == DiskState.Capacity.CONGESTED
+                || (quietRounds > 0 && quietRounds % 4 == 0);
     }
 
     // ---- heartbeats ---------------------------------------------------------------------------------------------
@@ -183,7 +281,9 @@ final class PeerProgress {
         boolean awaitsSnapshot = state == State.REPLICATE && matchIndex < snapshotIndex;
         stalledRounds =
                 (hasPipelinedAppends() || awaitsSnapshot) && matchIndex == matchAtRoundStart ? stalledRounds + 1 : 0;
-        boolean shouldCheck = stalledRounds == 1 || stalledRounds == 4 || (stalledRounds > 0 && stalledRounds % 8 == 0);
+        boolean shouldCheck = (stalledRounds == 1 && link == null)
+                || stalledRounds == 4
+                || (stalledRounds > 0 && stalledRounds % 8 == 0);
         matchAtRoundStart = matchIndex;
         readDeferred = false;
         return shouldCheck;

@@ -29,6 +29,8 @@ final class PeerSet {
             PeerProgress peer = members.get(i);
             if (!configuration.isMember(peer.id)) {
                 members.remove(i);
+                peer.unlink();
+                state.liveness.release(peer.id, latestRound);
                 if (observers.size() < MAX_OBSERVERS) {
                     observers.add(peer);
                 }

@@ -90,7 +90,7 @@ final class PreCandidateRole implements RoleState {
                 onPreVoteResponse(from, response.proposedTerm(), response.granted(), out);
             case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
             case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
-            case RaftMessage.Quiesce quiesce -> new FollowerRole(state).onMessage(from, quiesce, out);
+            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, join, out);
             case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
             case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
             // Late responses to an earlier election, or to requests this replica sent as leader of this term.
@@ -102,7 +102,7 @@ final class PreCandidateRole implements RoleState {
                     RaftMessage.PreVoteRequest _,
                     RaftMessage.RequestVote _,
                     RaftMessage.LeaderHint _,
-                    RaftMessage.Quiescence _,
+                    RaftMessage.Liveness _,
                     RaftMessage.ObserverHello _ -> this;
         };
     }

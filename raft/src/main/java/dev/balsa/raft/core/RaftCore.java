@@ -39,7 +39,7 @@ public final class RaftCore {
         this(settings, self, log, entries, random, GroupLiveness.standalone(self, settings.livenessTimeouts()));
     }
 
-    /** Creates a replica that can quiesce. The ticks of {@code liveness} must equal the core's whenever it is used. */
+    /** Creates a replica that can use liveness sessions. The ticks of {@code liveness} must equal the core's. */
     public RaftCore(
             RaftSettings settings,
             ReplicaId self,
@@ -77,8 +77,11 @@ public final class RaftCore {
         if (role.role() != roleBefore || state.term() != termBefore || !Objects.equals(state.leader(), leaderBefore)) {
             out.roleChanged();
         }
-        // Computed only after ticks: doing so after every message would cost more than the tick it might save.
-        dueTick = input instanceof Input.Tick ? role.dueTick() : state.tick() + 1;
+        if (input instanceof Input.Tick && state.tick() < dueTick) {
+            return;
+        }
+        // A follower in a session has no timer. The other roles review theirs once per tick, not after every input.
+        dueTick = input instanceof Input.Tick || state.liveness.isInSession() ? role.dueTick() : state.tick() + 1;
     }
 
     /** The number of ticks elapsed. */
@@ -112,7 +115,9 @@ public final class RaftCore {
         return switch (input) {
             case Input.Tick _ -> {
                 state.advance(1);
-                yield role.tick(out);
+                // A leader's sessions change between its inputs. It acts on that once it has a permit.
+                boolean isEarly = role instanceof LeaderRole && state.liveness.usesSessions() && state.tick() < dueTick;
+                yield isEarly ? role : role.tick(out);
             }
             case Input.Received received -> onMessage(received.from(), received.message(), out);
             case Input.Request request -> {
@@ -183,9 +188,9 @@ public final class RaftCore {
                 yield role;
             }
             case Input.Permit _ -> onPermit(out);
-            case Input.ClientWaiting _ -> {
-                if (role instanceof LeaderRole leaderRole) {
-                    leaderRole.onClientWaiting(out);
+            case Input.LeaderCommit commit -> {
+                if (role instanceof FollowerRole followerRole) {
+                    followerRole.onCommitNotice(commit.notice(), out);
                 }
                 yield role;
             }
@@ -211,7 +216,7 @@ public final class RaftCore {
         return role instanceof FollowerRole followerRole ? followerRole.onPermit(out) : role;
     }
 
-    /** A quiescent follower sends no heartbeat responses, which would carry the change. Congestion passes by itself. */
+    /** A follower in a session sends no heartbeat responses, which would carry the change. Congestion is brief. */
     private void onDiskChanged(DiskState disk) {
         if (state.liveness.isInSession()
                 && !disk.withoutCongestion().equals(state.disk().withoutCongestion())) {
@@ -221,7 +226,7 @@ public final class RaftCore {
     }
 
     private boolean mayForce(EntryId expectedLast, int term) {
-        // A quiescent follower may still wait for a permit to give up on the leader.
+        // A follower may still wait for a permit to give up on the leader.
         boolean isLeaderGone = state.liveness.isInSession() && state.liveness.isLapsed();
         return (state.leader() == null || isLeaderGone)
                 && term > state.term()
@@ -278,26 +283,34 @@ public final class RaftCore {
                 boolean granted = VoteHandler.handlePreVote(state, from, request, out);
                 if (granted && role instanceof PreCandidateRole preCandidate) {
                     preCandidate.onPreVoteGranted(from, request.proposedTerm());
+                } else if (role instanceof LeaderRole leaderRole) {
+                    leaderRole.onLeaderUnknownTo(from, out);
+                } else if (!granted && role instanceof FollowerRole followerRole) {
+                    followerRole.onPreVoteRejected(from, out);
                 }
-                onCampaignOf(from, out);
                 yield role;
             }
             case RaftMessage.Wake wake -> {
                 if (role instanceof LeaderRole leaderRole) {
-                    leaderRole.wake(out);
+                    leaderRole.onWake(from, out);
                 } else if (role instanceof FollowerRole followerRole && wake.term() == state.term()) {
-                    followerRole.onReleased(from, out);
+                    followerRole.onReleased(from, wake.round(), out);
                 }
                 yield role;
             }
-            case RaftMessage.QuiesceResponse response
+            case RaftMessage.JoinSessionResponse response
             when !(role instanceof LeaderRole && response.term() == state.term()) -> {
-                out.send(from, new RaftMessage.Wake(response.term(), RaftMessage.Wake.NO_ACK));
+                out.send(
+                        from,
+                        new RaftMessage.Wake(response.term(), RaftMessage.Wake.ALL_ROUNDS, RaftMessage.Wake.NO_ACK));
                 yield role;
             }
-            case RaftMessage.Quiesce quiesce
-            when quiesce.term() < state.term() -> {
-                out.send(from, new RaftMessage.HeartbeatResponse(state.term(), quiesce.round(), 0));
+            case RaftMessage.JoinSession join
+            when join.term() < state.term() -> {
+                out.send(
+                        from,
+                        new RaftMessage.HeartbeatResponse(
+                                state.term(), join.heartbeat().round(), 0));
                 yield role;
             }
             case RaftMessage.RequestVote request -> onRequestVote(from, request, out);
@@ -343,18 +356,9 @@ public final class RaftCore {
                     RaftMessage.AppendRejected _,
                     RaftMessage.HeartbeatResponse _,
                     RaftMessage.LeaderHint _,
-                    RaftMessage.Quiescence _,
+                    RaftMessage.Liveness _,
                     RaftMessage.TimeoutNow _ -> checkTermAndDispatch(from, message, out);
         };
-    }
-
-    /** A pre-vote in a quiescent group means that one of its members has missed something. */
-    private void onCampaignOf(ReplicaId candidate, Effects out) {
-        if (role instanceof LeaderRole leaderRole) {
-            leaderRole.onCampaignOf(candidate, out);
-        } else if (role instanceof FollowerRole followerRole && state.isStickyAgainst(candidate)) {
-            followerRole.confirmSession(out);
-        }
     }
 
     private void sendLeaderHint(ReplicaId observer, Effects out) {
@@ -373,6 +377,10 @@ public final class RaftCore {
             // Do not adopt the candidate's term either, as that alone would depose the leader.
             out.mark("vote-ignored-leader-alive");
             return role;
+        }
+        if (request.transfer() && request.term() - 1 == state.term() && role instanceof FollowerRole followerRole) {
+            followerRole.onTermAdopted(state.liveness.isInSession());
+            state.onLeaseRevoked();
         }
         RoleState next = request.term() > state.term() ? enterTerm(request.term(), out) : role;
         if (VoteHandler.handleVote(state, from, request, out) && next instanceof FollowerRole followerRole) {
@@ -456,14 +464,11 @@ public final class RaftCore {
         return role.role();
     }
 
-    /** Whether this replica relies on liveness sessions instead of heartbeats. */
+    /** Whether this replica has no work outstanding, and liveness sessions watch its peers for it. */
     public boolean isQuiescent() {
-        return state.liveness.isInSession() || (role instanceof LeaderRole leaderRole && leaderRole.isQuiescent());
-    }
-
-    /** Whether {@link Input.ClientWaiting} would have an effect. */
-    public boolean needsClientNotice() {
-        return role instanceof LeaderRole leaderRole && leaderRole.needsClientNotice();
+        return role instanceof LeaderRole leaderRole
+                ? leaderRole.isQuiescent()
+                : state.liveness.isInSession() && state.commitIndex() == state.log.lastIndex();
     }
 
     /** The replication status of each peer. Empty unless this replica is the leader. */

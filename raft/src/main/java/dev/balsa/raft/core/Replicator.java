@@ -110,10 +110,13 @@ final class Replicator {
         probe(peer, false, out);
     }
 
-    /** Repeats a probe without entries, to avoid resending them to a peer that is merely slow to write. */
+    /**
+     * Repeats a probe without entries, to avoid resending them to a peer that is merely slow to write. It keeps the
+     * replication session: heartbeats overtake a probe on a busy link, so every response would otherwise be stale.
+     */
     void repeatProbe(PeerProgress peer, Effects out) {
         out.mark("probe-repeated");
-        peer.becomeProbe(peer.nextIndex(), state.nextSession());
+        peer.becomeProbe(peer.nextIndex(), peer.session());
         probe(peer, false, out);
     }
 
@@ -131,7 +134,7 @@ final class Replicator {
 
     /**
      * Sends the commit index to a peer with readers, in an empty request that it cannot reject. Other peers learn of
-     * it with the next entry or heartbeat.
+     * it with the next entry, ping or heartbeat.
      */
     void sendCommit(PeerProgress peer, Effects out) {
         if (peer.awaitsCommit(state.commitIndex())

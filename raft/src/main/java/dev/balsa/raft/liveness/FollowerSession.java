@@ -1,12 +1,13 @@
 package dev.balsa.raft.liveness;
 
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
- * The follower end of a liveness session: the quiescent followers of one event loop whose leaders share an event loop.
+ * The follower end of a liveness session: the followers of one event loop whose leaders share an event loop.
  * Each ping counts as a heartbeat for all of them.
  */
 final class FollowerSession {
@@ -15,12 +16,11 @@ final class FollowerSession {
 
     final Key key;
     final long id;
-    final Set<GroupLiveness> members = new LinkedHashSet<>();
+    final Map<RaftGroupId, GroupLiveness> members = new LinkedHashMap<>();
     final WakeNotices withdrawals;
 
     private final PeerLiveness liveness;
-    private final int lapseTicks;
-    private long heardTick;
+    private final FailureDetector detector;
     private boolean isLapsed;
     private boolean isRefused;
     private long refusedTick;
@@ -30,12 +30,12 @@ final class FollowerSession {
         this.key = key;
         this.id = liveness.nextId();
         this.withdrawals = new WakeNotices(liveness);
-        this.lapseTicks = lapseTicks;
+        this.detector = new FailureDetector(liveness, lapseTicks);
     }
 
     /** Also resumes a lapsed session, for the members that have had no permit to leave it. */
     void onLeaderContact() {
-        heardTick = liveness.tick();
+        detector.onPing();
         isLapsed = false;
         isRefused = false;
     }
@@ -46,9 +46,20 @@ final class FollowerSession {
             return RaftMessage.SessionState.NOT_RENEWED;
         }
         onLeaderContact();
+        for (RaftMessage.CommitNotice notice : ping.commits()) {
+            GroupLiveness member = members.get(notice.group());
+            if (member != null) {
+                member.onCommitNotice(notice);
+            }
+        }
         // A renewal vouches for every follower that the leaders count on, including those whose departure they have
         // yet to learn of.
         return withdrawals.blocksRenewal() ? RaftMessage.SessionState.NOT_RENEWED : RaftMessage.SessionState.RENEWED;
+    }
+
+    /** Resumes no lapsed session: the entries of a dead leader may still be queued. */
+    void onTraffic() {
+        detector.onTraffic();
     }
 
     void onConnectionRefused() {
@@ -61,11 +72,11 @@ final class FollowerSession {
 
     /** The tick at which the liveness session lapses without another ping. */
     long dueTick() {
-        return isLapsed ? Long.MAX_VALUE : heardTick + lapseTicks;
+        return isLapsed ? Long.MAX_VALUE : detector.deadlineTick();
     }
 
     void onTick() {
-        if (liveness.tick() - heardTick >= lapseTicks) {
+        if (detector.hasExpired()) {
             lapse();
         }
     }
@@ -73,12 +84,12 @@ final class FollowerSession {
     private void lapse() {
         if (!isLapsed) {
             isLapsed = true;
-            members.forEach(GroupLiveness::requestPermit);
+            members.values().forEach(GroupLiveness::requestPermit);
         }
     }
 
     long heardTick() {
-        return heardTick;
+        return detector.pingTick();
     }
 
     boolean isLapsed() {

@@ -2,14 +2,16 @@ package dev.balsa.raft.liveness;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One replica's part in the liveness sessions and the pacing of its event loop. Ticks count from {@link #start}, like
- * those of the replica's core. No method calls back into the core. Not thread-safe.
+ * those of the replica's core. No public method calls back into the core. Not thread-safe.
  */
 public final class GroupLiveness {
     /** A client counts as waiting for this many silence timeouts after its request. */
@@ -17,58 +19,29 @@ public final class GroupLiveness {
 
     private static final long NEVER = Long.MIN_VALUE / 2;
 
-    /** The liveness session through which a quiescent leader follows one peer. */
-    public final class Link {
-        private final LeaderSession session;
-
-        private Link(LeaderSession session) {
-            this.session = session;
-            session.members.add(GroupLiveness.this);
-        }
-
-        public ReplicaId peer() {
-            return session.route.peer();
-        }
-
-        /** Whether the peer's broker does not respond. */
-        public boolean isSilent() {
-            return session.isSilent();
-        }
-
-        /** Whether the peer has restarted, has dropped the liveness session, or was absent and is back. */
-        public boolean isEnded() {
-            return session.isEnded();
-        }
-
-        /** The tick of the peer's last response; negative if there is none. */
-        public long contactTick() {
-            return session.id == LeaderSession.WATCH ? NEVER : session.heardTick() - originTick;
-        }
-
-        /** The send tick of the last ping that the peer accepted as a heartbeat; negative if there is none. */
-        public long renewedTick() {
-            return session.renewedTick() - originTick;
-        }
-    }
-
     private final PeerLiveness liveness;
     private final RaftGroupId group;
     private final ReplicaId self;
     private final LivenessTimeouts timeouts;
     private final Runnable onPermit;
+    private final Consumer<RaftMessage.CommitNotice> onCommit;
     private long originTick;
-    private boolean mayQuiesce;
+    private boolean usesSessions;
     private boolean isPaced;
     private long clientTick = NEVER;
+    private long writeTick = NEVER;
     private boolean hasWaitingRequests;
+
+    /** What the last commit notice said about waiting clients, whether this replica sent or received it. */
+    private boolean areClientsAnnounced;
 
     private List<Link> links = List.of();
 
-    /** The peers that may be quiescent under this leader in {@link #term}. */
+    /** The peers that may be in a session under this leader in {@link #term}. */
     private List<ReplicaId> invited = List.of();
 
     private @Nullable FollowerSession session;
-    private Priority priority = Priority.NORMAL;
+    private boolean isFirstSuccessor;
     private int term;
 
     // Owned by the pacer.
@@ -77,19 +50,29 @@ public final class GroupLiveness {
 
     boolean hasPermit;
 
-    /** @param onPermit steps the core's permit input; called from {@link PeerLiveness#onTick} */
+    /**
+     * @param onPermit steps the core's permit input; called from {@link PeerLiveness#onTick}
+     * @param onCommit steps the core's input for a commit notice; called from {@link PeerLiveness#onMessage}
+     */
     public GroupLiveness(
-            PeerLiveness liveness, RaftGroupId group, ReplicaId self, LivenessTimeouts timeouts, Runnable onPermit) {
+            PeerLiveness liveness,
+            RaftGroupId group,
+            ReplicaId self,
+            LivenessTimeouts timeouts,
+            Runnable onPermit,
+            Consumer<RaftMessage.CommitNotice> onCommit) {
         this.liveness = liveness;
         this.group = group;
         this.self = self;
         this.timeouts = timeouts;
         this.onPermit = onPermit;
+        this.onCommit = onCommit;
     }
 
-    /** Returns the liveness of a replica without a host, which never quiesces as leader. */
+    /** Returns the liveness of a replica without a host, which sends heartbeats as leader. */
     public static GroupLiveness standalone(ReplicaId self, LivenessTimeouts timeouts) {
-        return new GroupLiveness(new PeerLiveness(0, (_, _) -> {}), RaftGroupId.METADATA, self, timeouts, () -> {});
+        return new GroupLiveness(
+                new PeerLiveness(0, (_, _) -> {}), RaftGroupId.METADATA, self, timeouts, () -> {}, _ -> {});
     }
 
     // ---- for the host -------------------------------------------------------------------------------------------
@@ -97,12 +80,12 @@ public final class GroupLiveness {
     /**
      * Call before the core's first tick.
      *
-     * @param quiesces whether the group may quiesce
-     * @param paced whether a group that may quiesce waits for a permit to campaign or wake
+     * @param withSessions whether the replica, as leader, replaces its heartbeats with liveness sessions
+     * @param paced whether such a replica waits for a permit to campaign or to act on a change of its sessions
      */
-    public void start(boolean quiesces, boolean paced) {
+    public void start(boolean withSessions, boolean paced) {
         originTick = liveness.tick();
-        mayQuiesce = quiesces;
+        usesSessions = withSessions;
         isPaced = paced;
         liveness.onGroupStarted(group);
     }
@@ -119,8 +102,21 @@ public final class GroupLiveness {
         releasePermit();
     }
 
-    public boolean mayQuiesce() {
-        return mayQuiesce && liveness.isEnabled();
+    public boolean usesSessions() {
+        return usesSessions;
+    }
+
+    /** The ticks to add to a timeout, because this event loop has been paused recently. */
+    public int graceTicks() {
+        return liveness.graceTicks();
+    }
+
+    RaftGroupId id() {
+        return group;
+    }
+
+    long toCoreTick(long loopTick) {
+        return loopTick - originTick;
     }
 
     // ---- pacing -------------------------------------------------------------------------------------------------
@@ -133,8 +129,24 @@ public final class GroupLiveness {
     public void onClientWaiting() {
         clientTick = liveness.tick();
         if (queuedAs != null) {
-            requestPermit(Priority.CLIENTS);
+            requestPermit();
         }
+        if (!areClientsAnnounced) {
+            links.forEach(Link::repeatNotice);
+        }
+    }
+
+    /** Records that a client's entries were appended. */
+    public void onWrite() {
+        writeTick = liveness.tick();
+    }
+
+    public boolean hasRecentWrites() {
+        return isRecent(writeTick);
+    }
+
+    private boolean isRecent(long tick) {
+        return liveness.tick() - tick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
     }
 
     /** While set, a client counts as waiting however old its request is. */
@@ -145,13 +157,17 @@ public final class GroupLiveness {
     /** The clients that waited for an election say nothing about who will wait for the next one. */
     public void onElected() {
         clientTick = NEVER;
+        areClientsAnnounced = false;
     }
 
-    /** Always true for a group that is not paced. */
-    public boolean hasWaitingClients() {
-        return !isPaced
-                || hasWaitingRequests
-                || liveness.tick() - clientTick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
+    private boolean hasWaitingClients() {
+        return hasWaitingRequests || isRecent(clientTick);
+    }
+
+    /** Returns whether the followers should be quick to replace this leader. */
+    boolean announceClients() {
+        areClientsAnnounced = hasWaitingClients();
+        return areClientsAnnounced;
     }
 
     /** Whether the replica may campaign now. If not, it is queued for a permit. */
@@ -165,21 +181,19 @@ public final class GroupLiveness {
 
     /** Like {@link #tryAcquirePermit}, but never queues the replica. */
     public boolean tryAcquireSparePermit() {
-        if (!mayQuiesce() || !isPaced || hasPermit) {
+        if (!usesSessions() || !isPaced || hasPermit) {
             return true;
         }
         if (liveness.pacer().hasRoom()) {
-            acquirePermit();
+            liveness.pacer().begin(this, liveness.tick());
             return true;
         }
         return false;
     }
 
-    /** Takes a permit at once, beyond the limit if necessary, which holds back the queued groups. */
-    public void acquirePermit() {
-        if (mayQuiesce() && isPaced) {
-            liveness.pacer().begin(this, liveness.tick());
-        }
+    /** Requests a permit for the next tick, beyond the limit if necessary. */
+    public void requestImmediatePermit() {
+        liveness.pacer().enqueue(this, Priority.IMMEDIATE);
     }
 
     public void releasePermit() {
@@ -189,12 +203,21 @@ public final class GroupLiveness {
     }
 
     void requestPermit() {
-        requestPermit(session == null ? Priority.NORMAL : priority);
+        requestPermit(session != null && isFirstSuccessor ? Priority.DESIGNATED : Priority.NORMAL);
     }
 
-    private void requestPermit(Priority wanted) {
-        Priority paced = hasWaitingClients() ? Priority.CLIENTS : wanted;
-        liveness.pacer().enqueue(this, isPaced ? paced : Priority.IMMEDIATE);
+    private void requestPermit(Priority ifIdle) {
+        liveness.pacer().enqueue(this, isPaced ? priority(ifIdle) : Priority.IMMEDIATE);
+    }
+
+    private Priority priority(Priority ifIdle) {
+        if (!hasRecentWrites() && !hasWaitingClients() && !(session != null && areClientsAnnounced)) {
+            return ifIdle;
+        }
+        if (session != null && !isFirstSuccessor) {
+            return Priority.STANDBY;
+        }
+        return hasRecentWrites() ? Priority.WRITERS : Priority.CLIENTS;
     }
 
     void onPermit() {
@@ -208,7 +231,7 @@ public final class GroupLiveness {
         return liveness.endpoint();
     }
 
-    /** Records that the peer was asked to quiesce, and must be woken when this leadership ends. */
+    /** Records that the peer was asked to join a session, and must be released when this leadership ends. */
     public void onInvited(ReplicaId peer, int leaderTerm) {
         term = leaderTerm;
         if (!invited.contains(peer)) {
@@ -217,8 +240,10 @@ public final class GroupLiveness {
     }
 
     /** Counts on the liveness session that the peer has joined. */
-    public void link(ReplicaId peer, long sessionId) {
-        link(liveness.leaderSession(route(peer), sessionId, timeouts));
+    public Link link(ReplicaId peer, long sessionId) {
+        Link link = new Link(this, liveness.leaderSession(route(peer), sessionId, timeouts), term);
+        links = with(links, link);
+        return link;
     }
 
     /**
@@ -230,38 +255,26 @@ public final class GroupLiveness {
     }
 
     /** Requests a permit once the broker of an {@link #isAbsent absent} peer responds. */
-    public void watch(ReplicaId peer) {
-        link(peer, LeaderSession.WATCH);
+    public Link watch(ReplicaId peer) {
+        return link(peer, LeaderSession.WATCH);
     }
 
-    private void link(LeaderSession target) {
-        List<Link> others = new ArrayList<>(links);
-        Link previous = linkTo(target.route.peer());
-        if (previous != null) {
-            previous.session.members.remove(this);
-            others.remove(previous);
+    void onLinkClosed(Link closed) {
+        links = without(links, closed);
+    }
+
+    /** Releases a removed member from the invitations up to this heartbeat round. */
+    public void release(ReplicaId peer, long round) {
+        if (invited.contains(peer)) {
+            invited = without(invited, peer);
+            liveness.release(route(peer), term, round);
         }
-        links = with(others, new Link(target));
-    }
-
-    public @Nullable Link linkTo(ReplicaId peer) {
-        for (int i = 0; i < links.size(); i++) {
-            if (links.get(i).peer().equals(peer)) {
-                return links.get(i);
-            }
-        }
-        return null;
-    }
-
-    public void unlinkAll() {
-        links.forEach(link -> link.session.members.remove(this));
-        links = List.of();
     }
 
     /** Wakes the followers after the end of this leadership, since the pings of other groups would keep them asleep. */
     public void releaseFollowers() {
-        unlinkAll();
-        invited.forEach(peer -> liveness.release(route(peer), term));
+        links.forEach(Link::close);
+        invited.forEach(peer -> liveness.release(route(peer), term, RaftMessage.Wake.ALL_ROUNDS));
         invited = List.of();
     }
 
@@ -270,21 +283,35 @@ public final class GroupLiveness {
     /**
      * Accepts the pings of the leader's event loop as heartbeats from now on.
      *
-     * @param permitPriority applies if the liveness session lapses
+     * @param succeedsFirst whether this replica should be the first to campaign if the liveness session lapses
      */
-    public void join(ReplicaId leader, long leaderEndpoint, int leaderTerm, Priority permitPriority) {
+    public void join(ReplicaId leader, long leaderEndpoint, int leaderTerm, boolean succeedsFirst) {
         // A term has one leader and one process, so a member never changes its session.
         FollowerSession joined = session == null
                 ? liveness.followerSession(new FollowerSession.Key(leader, leaderEndpoint), timeouts)
                 : session;
-        joined.members.add(this);
+        joined.members.put(group, this);
         joined.onLeaderContact();
         session = joined;
         term = leaderTerm;
-        priority = permitPriority;
+        isFirstSuccessor = succeedsFirst;
     }
 
-    /** Whether this replica is a quiescent follower. The following methods require it. */
+    void onCommitNotice(RaftMessage.CommitNotice notice) {
+        if (notice.term() == term) {
+            areClientsAnnounced = notice.hasWaitingClients();
+            onCommit.accept(notice);
+        }
+    }
+
+    /** Records a message from the leader, which shows that its event loop runs. */
+    public void onLeaderTraffic() {
+        if (session != null) {
+            session.onTraffic();
+        }
+    }
+
+    /** Whether this replica is a follower in a liveness session. The following methods require it. */
     public boolean isInSession() {
         return session != null;
     }
@@ -311,7 +338,7 @@ public final class GroupLiveness {
         return session().refusedTick() - originTick;
     }
 
-    /** Wakes the leader, but stays in the liveness session. */
+    /** Asks the leader for a new invitation, but stays in the liveness session. */
     public void wakeLeader() {
         notifyLeader(session(), false);
     }
@@ -326,20 +353,26 @@ public final class GroupLiveness {
 
     /** Leaves the liveness session silently. Safe only if the leader no longer counts on it. */
     public void leaveSession() {
-        session().members.remove(this);
+        session().members.remove(group);
         session = null;
     }
 
     private void notifyLeader(FollowerSession current, boolean blocksRenewal) {
-        current.withdrawals.add(route(current.key.leader()), term, blocksRenewal, !current.isLapsed());
+        current.withdrawals.add(route(current.key.leader()), term, 0, blocksRenewal, !current.isLapsed());
     }
 
     private FollowerSession session() {
-        return Objects.requireNonNull(session, "the replica is not a quiescent follower");
+        return Objects.requireNonNull(session, "the replica is in no liveness session");
     }
 
     private Route route(ReplicaId peer) {
         return new Route(group, self, peer);
+    }
+
+    private static <T> List<T> without(List<T> list, T removed) {
+        List<T> shorter = new ArrayList<>(list);
+        shorter.remove(removed);
+        return List.copyOf(shorter);
     }
 
     /** Immutable lists of one or two elements are the smallest, which matters with tens of thousands of groups. */

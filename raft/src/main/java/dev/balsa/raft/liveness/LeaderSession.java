@@ -2,11 +2,12 @@ package dev.balsa.raft.liveness;
 
 import dev.balsa.raft.message.RaftMessage;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 
 /**
- * The leader end of a liveness session: pings one event loop of a peer on behalf of the quiescent leaders that count on
- * it. The session {@link #WATCH} instead waits for the first response of a broker that may be down.
+ * The leader end of a liveness session: pings one event loop of a peer on behalf of the leaders that count on it.
+ * The session {@link #WATCH} instead waits for the first response of a broker that may be down.
  */
 final class LeaderSession {
     static final long WATCH = 0;
@@ -19,8 +20,13 @@ final class LeaderSession {
 
     final Route route;
     final long id;
-    final Set<GroupLiveness> members = new LinkedHashSet<>();
 
+    private final Set<Link> members = new LinkedHashSet<>();
+
+    /** The members whose commit notice the peer has not acknowledged. */
+    private final Set<Link> notices = new LinkedHashSet<>();
+
+    private final FailureDetector detector;
     private final PeerLiveness liveness;
     private final LivenessTimeouts timeouts;
     private final long createdTick;
@@ -31,7 +37,6 @@ final class LeaderSession {
     private boolean isAligned;
 
     private long usedTick;
-    private long heardTick;
     private long respondedPingTick = -1;
     private long renewedTick = -1;
     private boolean isSilent;
@@ -43,10 +48,32 @@ final class LeaderSession {
         this.id = id;
         this.timeouts = timeouts;
         this.createdTick = liveness.tick();
-        this.heardTick = createdTick;
+        this.detector = new FailureDetector(liveness, timeouts.silenceTicks());
     }
 
-    /** The slowest rate applies: a group's faster heartbeats serve its commit index, which pings do not carry. */
+    void add(Link member) {
+        members.add(member);
+    }
+
+    void remove(Link member) {
+        members.remove(member);
+        notices.remove(member);
+    }
+
+    void queueNotice(Link member) {
+        member.noticeTick = liveness.tick();
+        notices.add(member);
+    }
+
+    void onTraffic() {
+        detector.onTraffic();
+    }
+
+    private void requestPermits() {
+        members.forEach(member -> member.group.requestPermit());
+    }
+
+    /** The slowest rate applies: a group's faster heartbeats only serve its observers. */
     void onUsed(LivenessTimeouts wanted) {
         usedTick = liveness.tick();
         pingTicks = Math.max(pingTicks, wanted.pingTicks());
@@ -55,7 +82,7 @@ final class LeaderSession {
     /** The next tick that sends a ping or detects silence. */
     long dueTick() {
         long pingTick = isAligned ? pingedTick + pingTicks + 1 : (liveness.tick() / pingTicks + 1) * pingTicks;
-        return isSilent ? pingTick : Math.min(pingTick, heardTick + timeouts.silenceTicks());
+        return isSilent ? pingTick : Math.min(pingTick, detector.deadlineTick());
     }
 
     boolean isUnused() {
@@ -68,9 +95,9 @@ final class LeaderSession {
         if (!members.isEmpty()) {
             usedTick = tick;
         }
-        if (!isSilent && tick - heardTick >= timeouts.silenceTicks()) {
+        if (!isSilent && detector.hasExpired()) {
             isSilent = true;
-            members.forEach(GroupLiveness::requestPermit);
+            requestPermits();
         }
         if (isAligned ? tick - pingedTick > pingTicks : tick % pingTicks == 0) {
             isAligned = false;
@@ -88,8 +115,11 @@ final class LeaderSession {
 
     void ping() {
         pingedTick = liveness.tick();
+        List<RaftMessage.CommitNotice> commits = isSilent || notices.isEmpty()
+                ? List.of()
+                : notices.stream().map(Link::notice).toList();
         // Leaders that hear no responses cannot commit, so they must not keep their followers asleep.
-        liveness.send(route, new RaftMessage.Ping(id, liveness.tick(), isSilent));
+        liveness.send(route, new RaftMessage.Ping(id, liveness.tick(), isSilent, commits));
     }
 
     void onPong(RaftMessage.Pong pong) {
@@ -99,21 +129,23 @@ final class LeaderSession {
         respondedPingTick = pong.tick();
         if (pong.state() == RaftMessage.SessionState.UNKNOWN) {
             isEnded = true;
-            members.forEach(GroupLiveness::requestPermit);
+            requestPermits();
             return;
         }
-        heardTick = liveness.tick();
+        detector.onPing();
         if (pong.state() == RaftMessage.SessionState.RENEWED) {
             renewedTick = pong.tick();
+            // A notice of the ping's own tick may have changed after the ping was sent.
+            notices.removeIf(member -> member.noticeTick < pong.tick());
         }
         if (isSilent) {
             isSilent = false;
-            members.forEach(GroupLiveness::requestPermit);
+            requestPermits();
         }
     }
 
     long heardTick() {
-        return heardTick;
+        return detector.pingTick();
     }
 
     /** The send tick of the latest ping that the peer renewed, or -1. */

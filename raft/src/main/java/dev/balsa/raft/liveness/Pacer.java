@@ -11,14 +11,16 @@ import java.util.SequencedSet;
 /**
  * Limits how many groups of an event loop hold an election or wake up at a time. Thousands at once would delay the
  * responses that each of them waits for, until they all time out. Permits are granted together at a tick, so that their
- * messages share frames and their votes share an fsync, and end when the work is done, so that the rate adapts to the
- * load.
+ * messages share frames and their votes share an fsync, and end when the work is done, so that the rate follows what
+ * the brokers complete. Like TCP's congestion window, the limit halves when permits expire, and grows as they end.
  */
 final class Pacer {
     static final int MAX_PERMITS = 128;
 
-    /** Groups with waiting clients never queue behind a full window of idle ones. */
-    private static final int MAX_PERMITS_FOR_CLIENTS = 3 * MAX_PERMITS;
+    private static final int MIN_PERMITS = 16;
+
+    /** Multiplies the limit, so that groups with clients never queue behind a full window of idle ones. */
+    private static final int CLIENT_FACTOR = 3;
 
     /** Bounds the work of one tick if permits are released at once. */
     private static final int MAX_STARTS_PER_TICK = 512;
@@ -32,6 +34,8 @@ final class Pacer {
     private final SequencedMap<GroupLiveness, Long> permits = new LinkedHashMap<>();
 
     private int queued;
+    private int window = MAX_PERMITS;
+    private long halvedTick;
 
     Pacer() {
         // A group may queue again when it gets its permit, which must not change the map while it is iterated.
@@ -45,7 +49,7 @@ final class Pacer {
     }
 
     boolean hasRoom() {
-        return queued == 0 && permits.size() < MAX_PERMITS;
+        return queued == 0 && permits.size() < window;
     }
 
     /** Queues the group, or raises its priority. */
@@ -75,24 +79,37 @@ final class Pacer {
     void end(GroupLiveness group) {
         group.hasPermit = false;
         permits.remove(group);
+        window = Math.min(window + 1, MAX_PERMITS);
+    }
+
+    private void expire(long tick) {
+        while (!permits.isEmpty() && tick - permits.firstEntry().getValue() >= PERMIT_TICKS) {
+            Map.Entry<GroupLiveness, Long> expired = permits.pollFirstEntry();
+            expired.getKey().hasPermit = false;
+            // Permits from before the last reduction say nothing about its effect.
+            if (expired.getValue() >= halvedTick) {
+                halvedTick = tick;
+                window = Math.max(window / 2, MIN_PERMITS);
+            }
+        }
     }
 
     void onTick(long tick) {
-        while (!permits.isEmpty() && tick - permits.firstEntry().getValue() >= PERMIT_TICKS) {
-            end(permits.firstEntry().getKey());
-        }
+        expire(tick);
         int budget = MAX_STARTS_PER_TICK;
         for (Map.Entry<Priority, SequencedSet<GroupLiveness>> entry : queues.entrySet()) {
             SequencedSet<GroupLiveness> queue = entry.getValue();
             int limit = switch (entry.getKey()) {
                 case IMMEDIATE -> Integer.MAX_VALUE;
-                case CLIENTS -> MAX_PERMITS_FOR_CLIENTS;
-                case DESIGNATED, NORMAL, RETRY -> MAX_PERMITS;
+                case WRITERS, CLIENTS -> CLIENT_FACTOR * window;
+                case STANDBY -> (CLIENT_FACTOR - 1) * window;
+                case DESIGNATED, NORMAL, RETRY -> window;
             };
             for (; budget > 0 && !queue.isEmpty() && permits.size() < limit; budget--) {
                 // The designated replicas of the same groups go first to last on another broker. In the same order, the
                 // two would campaign for the same groups at the same time and split every vote.
-                GroupLiveness group = entry.getKey() == Priority.NORMAL ? queue.getLast() : queue.getFirst();
+                boolean isReversed = entry.getKey() == Priority.NORMAL || entry.getKey() == Priority.STANDBY;
+                GroupLiveness group = isReversed ? queue.getLast() : queue.getFirst();
                 dequeue(group);
                 begin(group, tick);
                 group.onPermit();

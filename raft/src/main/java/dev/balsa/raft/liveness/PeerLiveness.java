@@ -15,6 +15,12 @@ import java.util.function.BiConsumer;
  * <p>For each tick, the host calls {@link #advance}, ticks its groups and then calls {@link #onTick}.
  */
 public final class PeerLiveness {
+    private static final int GRACE_TICKS_PER_PAUSE = 4;
+    private static final int MAX_GRACE_TICKS = 40;
+
+    /** The grace period shrinks by one tick in this many. */
+    private static final int GRACE_DECAY_TICKS = 10;
+
     private record SessionId(ReplicaId peer, long id) {}
 
     private final long endpoint;
@@ -24,13 +30,13 @@ public final class PeerLiveness {
     private final Map<FollowerSession.Key, FollowerSession> following = new LinkedHashMap<>();
     private final Map<SessionId, FollowerSession> followingById = new HashMap<>();
 
-    /** By follower, the groups whose leader has stepped down here while that follower may be quiescent. */
+    /** By follower, the groups whose leader has stepped down here while that follower may be in a session. */
     private final Map<ReplicaId, WakeNotices> releases = new HashMap<>();
 
     private long tick;
     private long lastId;
     private long alignedTick = -1;
-    private boolean isEnabled;
+    private int graceTicks;
 
     /**
      * @param endpoint random, so that no other event loop or process uses it or the ids that follow it
@@ -42,14 +48,21 @@ public final class PeerLiveness {
         this.transport = transport;
     }
 
-    /** Lets leaders quiesce. Followers always take part. */
-    public void enable() {
-        isEnabled = true;
+    /**
+     * Records that the event loop did not run for several ticks. What pauses it again and again, such as a busy host or
+     * a CPU limit, probably pauses its peers too, so it gives them more time. This is the local health awareness of
+     * Lifeguard (Dadgar, Phillips and Currey, 2018).
+     */
+    public void onPause() {
+        graceTicks = Math.min(graceTicks + GRACE_TICKS_PER_PAUSE, MAX_GRACE_TICKS);
     }
 
     /** Advances the time without calling any group. */
     public void advance() {
         tick++;
+        if (graceTicks > 0 && tick % GRACE_DECAY_TICKS == 0) {
+            graceTicks--;
+        }
     }
 
     /** Sends pings, detects silence and gives waiting groups their permits. */
@@ -80,7 +93,7 @@ public final class PeerLiveness {
         return dueTick;
     }
 
-    /** Keeps the followers asleep while a backlog stops the ticks. A lease still counts from the start of the tick. */
+    /** Keeps up the rate of pings while the ticks lag the clock. A lease still counts from the start of the tick. */
     public void repeatPings() {
         leading.values().forEach(LeaderSession::ping);
     }
@@ -90,7 +103,7 @@ public final class PeerLiveness {
      *
      * @return false if the message is for the group, which must process it before the host sends anything else
      */
-    public boolean onMessage(Route route, RaftMessage.Quiescence message) {
+    public boolean onMessage(Route route, RaftMessage.Liveness message) {
         switch (message) {
             case RaftMessage.Ping ping -> onPing(route, ping);
             case RaftMessage.Pong pong -> onPong(route.peer(), pong);
@@ -101,7 +114,7 @@ public final class PeerLiveness {
                 }
                 return false;
             }
-            case RaftMessage.Quiesce _, RaftMessage.QuiesceResponse _ -> {
+            case RaftMessage.JoinSession _, RaftMessage.JoinSessionResponse _ -> {
                 return false;
             }
         }
@@ -178,8 +191,8 @@ public final class PeerLiveness {
         });
     }
 
-    void release(Route route, int term) {
-        releases.computeIfAbsent(route.peer(), _ -> new WakeNotices(this)).add(route, term, false, true);
+    void release(Route route, int term, long round) {
+        releases.computeIfAbsent(route.peer(), _ -> new WakeNotices(this)).add(route, term, round, false, true);
     }
 
     void send(Route route, RaftMessage message) {
@@ -200,8 +213,8 @@ public final class PeerLiveness {
         return tick;
     }
 
-    boolean isEnabled() {
-        return isEnabled;
+    int graceTicks() {
+        return graceTicks;
     }
 
     Pacer pacer() {

@@ -4,8 +4,12 @@ package dev.balsa.raft.liveness;
 public enum Priority {
     /** The group is not paced, and receives its permit at the next tick. */
     IMMEDIATE,
+    /** The group had writes recently. */
+    WRITERS,
     /** A client is waiting for the group. */
     CLIENTS,
+    /** The group has clients, but another replica is the first successor of its failed leader. */
+    STANDBY,
     /** The replica is the preferred leader or the first successor of a failed leader. */
     DESIGNATED,
     NORMAL,

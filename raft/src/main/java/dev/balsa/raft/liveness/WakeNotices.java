@@ -21,10 +21,10 @@ final class WakeNotices {
         this.liveness = liveness;
     }
 
-    void add(Route route, int term, boolean blocksRenewal, boolean sendNow) {
+    void add(Route route, int term, long round, boolean blocksRenewal, boolean sendNow) {
         Notice replaced = remove(route.group());
         boolean blocks = blocksRenewal || (replaced != null && replaced.blocksRenewal());
-        Notice notice = new Notice(route, new RaftMessage.Wake(term, liveness.nextId()), blocks);
+        Notice notice = new Notice(route, new RaftMessage.Wake(term, round, liveness.nextId()), blocks);
         pending.put(route.group(), notice);
         blocking += blocks ? 1 : 0;
         if (sendNow) {
@@ -36,7 +36,7 @@ final class WakeNotices {
     void escalate(RaftGroupId group) {
         Notice notice = pending.get(group);
         if (notice != null) {
-            add(notice.route(), notice.wake().term(), true, false);
+            add(notice.route(), notice.wake().term(), notice.wake().round(), true, false);
         }
     }
 

@@ -1,6 +1,6 @@
 /**
- * Failure detection between brokers, which replaces the heartbeats and election timers of quiescent groups, and the
- * pacing of elections. Deterministic and single-threaded like the core. {@code docs/internals/quiescence.md} explains
+ * Failure detection between brokers, which replaces the heartbeats and election timers of single groups, and the
+ * pacing of elections. Deterministic and single-threaded like the core. {@code docs/internals/liveness.md} explains
  * the protocol.
  */
 @NullMarked

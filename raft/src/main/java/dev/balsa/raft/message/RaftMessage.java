@@ -1,6 +1,7 @@
 package dev.balsa.raft.message;
 
 import dev.balsa.raft.CampaignReason;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -11,6 +12,11 @@ import java.util.List;
 public sealed interface RaftMessage {
     /** The sender's current term; a pre-vote request carries the term the sender is in, not the one it would start. */
     int term();
+
+    /** Whether this message can be large. The others, the control messages, may overtake it. */
+    default boolean isData() {
+        return this instanceof AppendEntries || this instanceof InstallSnapshot;
+    }
 
     /**
      * Asks whether the receiver would grant its vote in {@code proposedTerm}. Changes no state (Raft thesis, section
@@ -107,8 +113,8 @@ public sealed interface RaftMessage {
      */
     record LeaderHint(int term, ReplicaId leader) implements RaftMessage {}
 
-    /** The messages that stop and resume a group's heartbeats, and those of the liveness sessions that replace them. */
-    sealed interface Quiescence extends RaftMessage {
+    /** The messages of liveness sessions, and those with which a group's replicas join and leave them. */
+    sealed interface Liveness extends RaftMessage {
         /** 0 for the messages of a session, which belong to no term. */
         @Override
         default int term() {
@@ -119,34 +125,60 @@ public sealed interface RaftMessage {
     /**
      * A heartbeat that also asks the follower to accept the pings of the leader's event loop in place of further ones.
      *
-     * @param commitIndex also the leader's last index and the receiver's match index
      * @param endpoint identifies the leader's event loop and process
-     * @param hasWaitingClients the group should be among the first to hold an election if the leader fails
      */
-    record Quiesce(int term, long round, long commitIndex, long endpoint, boolean hasWaitingClients)
-            implements Quiescence {}
-
-    /** The sender has the leader's whole log on disk and has joined this liveness session, which is never 0. */
-    record QuiesceResponse(int term, long round, long session, DiskState disk) implements Quiescence {}
-
-    /**
-     * From a follower, asks the leader to resume its heartbeats. Otherwise, the sender no longer leads in this term.
-     *
-     * @param id repeated until a {@link WakeAck} returns it, unless it is {@link #NO_ACK}
-     */
-    record Wake(int term, long id) implements Quiescence {
-        public static final long NO_ACK = 0;
+    record JoinSession(Heartbeat heartbeat, long endpoint) implements Liveness {
+        @Override
+        public int term() {
+            return heartbeat.term();
+        }
     }
 
-    record WakeAck(long id) implements Quiescence {}
+    /** The sender has joined this liveness session, which is never 0. */
+    record JoinSessionResponse(HeartbeatResponse response, long session) implements Liveness {
+        @Override
+        public int term() {
+            return response.term();
+        }
+    }
+
+    /**
+     * From a follower, tells the leader to stop counting on its liveness session and to invite it again. From a leader,
+     * releases the follower from its session.
+     *
+     * @param round a release covers the invitations up to this heartbeat round; 0 from a follower
+     * @param id repeated until a {@link WakeAck} returns it, unless it is {@link #NO_ACK}
+     */
+    record Wake(int term, long round, long id) implements Liveness {
+        public static final long NO_ACK = 0;
+
+        /** The sender no longer leads in this term. */
+        public static final long ALL_ROUNDS = Long.MAX_VALUE;
+    }
+
+    record WakeAck(long id) implements Liveness {}
 
     /**
      * @param tick the sender's time, echoed in the response
      * @param isProbe only asks for a response, and does not count as a heartbeat
+     * @param commits at most one for each group of the session; none in a probe
      */
-    record Ping(long session, long tick, boolean isProbe) implements Quiescence {}
+    record Ping(long session, long tick, boolean isProbe, List<CommitNotice> commits) implements Liveness {
+        public Ping {
+            commits = List.copyOf(commits);
+        }
+    }
 
-    record Pong(long session, long tick, SessionState state) implements Quiescence {}
+    /**
+     * A group's commit index, carried by a ping. It has no response of its own.
+     *
+     * @param commitIndex the receiver caps it at the index up to which it knows that its log matches
+     * @param matchIndex what the receiver has acknowledged. If it knows of less, it has restarted since
+     * @param hasWaitingClients the group should be among the first to hold an election if the leader fails
+     */
+    record CommitNotice(RaftGroupId group, int term, long commitIndex, long matchIndex, boolean hasWaitingClients) {}
+
+    record Pong(long session, long tick, SessionState state) implements Liveness {}
 
     enum SessionState {
         /** The sender has no such session, as after a restart. */

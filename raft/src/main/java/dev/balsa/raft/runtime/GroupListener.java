@@ -66,13 +66,13 @@ public interface GroupListener {
         return false;
     }
 
-    /** Whether the group may stop its heartbeats while it is idle. Asked once, at startup. */
-    default boolean mayQuiesce() {
+    /** Whether liveness sessions replace the group's heartbeats. Asked once, at startup. */
+    default boolean usesSessions() {
         return false;
     }
 
     /**
-     * Whether a group that may quiesce waits for a permit to campaign. Only a few groups, on which others depend,
+     * Whether a group that uses sessions waits for a permit to campaign. Only a few groups, on which others depend,
      * should return false. Asked once, at startup.
      */
     default boolean isPaced() {

@@ -34,8 +34,8 @@ import java.util.function.Function;
  */
 final class GroupLoop {
     /**
-     * Missed ticks replayed after a stall. The rest are dropped, so that a paused process does not fire all its
-     * timeouts before reading its messages.
+     * The missed ticks that are replayed. Those of a longer pause are dropped, so that a process does not count its own
+     * pause against its peers.
      */
     static final int MAX_CATCH_UP_TICKS = 3;
 
@@ -47,7 +47,10 @@ final class GroupLoop {
 
     private static final int EVENTS_PER_CLOCK_CHECK = 32;
     private static final int SHUTDOWN_ITERATIONS = 16;
-    private static final int MAX_QUIESCENT_HANDOVERS = 512;
+    private static final int MAX_IDLE_HANDOVERS = 512;
+
+    /** Per iteration, so that control messages cannot starve the mailbox. */
+    private static final int MAX_CONTROL_EVENTS = 64;
 
     private final HostSettings settings;
     private final HostDependencies dependencies;
@@ -64,6 +67,12 @@ final class GroupLoop {
      * while the loop was idle would keep all later nodes alive, and every young collection would traverse them.
      */
     private final Queue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Pings, votes and acknowledgements. They go before the mailbox, so that liveness never waits behind data, and work
+     * that has begun ends before new work starts. Bounded by the transport's flow control.
+     */
+    private final Queue<Runnable> control = new ConcurrentLinkedQueue<>();
 
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
@@ -121,11 +130,21 @@ final class GroupLoop {
     }
 
     void onMessages(List<GroupMessage> messages, Runnable processed) {
-        execute(() -> {
+        (isControl(messages) ? control : mailbox).add(() -> {
             messages.forEach(this::deliver);
             workSinceClockCheck += messages.size();
             processed.run();
         });
+        wakeUp.run();
+    }
+
+    private static boolean isControl(List<GroupMessage> messages) {
+        for (GroupMessage message : messages) {
+            if (message.message().isData()) {
+                return false;
+            }
+        }
+        return !messages.isEmpty();
     }
 
     void scan(GroupScan scan) {
@@ -137,10 +156,11 @@ final class GroupLoop {
     }
 
     void onConnectionRefused(int brokerId) {
-        execute(() -> {
+        control.add(() -> {
             liveness.onConnectionRefused(brokerId);
             stepPeerEvent(brokerId, Input.ConnectionRefused::new);
         });
+        wakeUp.run();
     }
 
     void wakeUp() {
@@ -232,8 +252,9 @@ final class GroupLoop {
         // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
         completeDurableWrites();
+        drainControl();
         drainMailbox();
-        ticks.onEventsProcessed(dependencies.clock().nanos(), !mailbox.isEmpty());
+        ticks.onEventsProcessed(dependencies.clock().nanos(), hasEvents());
         flush();
         advanceScan();
         return hasWork();
@@ -249,7 +270,11 @@ final class GroupLoop {
     /** Whether any work other than ticks is pending. */
     boolean hasWork() {
         boolean hasDurableWrites = writeQueues.values().stream().anyMatch(JournalWriteQueue::hasDurableWrites);
-        return hasDurableWrites || !dirty.isEmpty() || !mailbox.isEmpty() || !scans.isEmpty();
+        return hasDurableWrites || !dirty.isEmpty() || hasEvents() || !scans.isEmpty();
+    }
+
+    private boolean hasEvents() {
+        return !control.isEmpty() || !mailbox.isEmpty();
     }
 
     /** The time until which the thread may sleep. The next iteration first runs the empty ticks that it has missed. */
@@ -273,14 +298,13 @@ final class GroupLoop {
     }
 
     /**
-     * Hands over every active group, but only some quiescent ones: thousands would overflow the queues to the peers and
+     * Hands over every active group, but only some idle ones: thousands would overflow the queues to the peers and
      * start their elections at once. The followers of the others hold paced elections when the connection closes.
      */
     void resignAll() {
-        int quiescent = 0;
+        int idle = 0;
         for (HostedGroup group : groups.values()) {
-            if (group.isLeader()
-                    && (!group.isQuiescent() || !group.isPaced() || ++quiescent <= MAX_QUIESCENT_HANDOVERS)) {
+            if (group.isLeader() && (group.isInUse() || ++idle <= MAX_IDLE_HANDOVERS)) {
                 group.step(new Input.Resign());
             }
         }
@@ -350,6 +374,9 @@ final class GroupLoop {
 
     private void runDueTicks(long nowNanos) {
         int missed = ticks.due(nowNanos);
+        if (ticks.pollPause()) {
+            liveness.onPause();
+        }
         for (int i = 0; i < missed; i++) {
             ticks.advance(nowNanos);
             if (ticks.hasBacklog()) {
@@ -365,8 +392,16 @@ final class GroupLoop {
         }
         if (missed > 0) {
             ticks.onTicksDone(dependencies.clock().nanos());
-        } else if (ticks.pollStandstill(nowNanos)) {
+        }
+        if (ticks.pollLag(nowNanos)) {
             liveness.repeatPings();
+            outbox.flush(dependencies.transport());
+        }
+    }
+
+    private void drainControl() {
+        for (int i = 0; i < MAX_CONTROL_EVENTS && !control.isEmpty(); i++) {
+            control.remove().run();
         }
     }
 
@@ -423,14 +458,16 @@ final class GroupLoop {
     private void deliver(GroupMessage message) {
         lastSeen.put(message.from().brokerId(), message.from());
         HostedGroup group = groups.get(message.group());
-        if (message.message() instanceof RaftMessage.Quiescence quiescence) {
+        if (message.message() instanceof RaftMessage.Liveness forSession) {
             Route route = new Route(message.group(), message.to(), message.from());
-            if (liveness.onMessage(route, quiescence)) {
+            if (liveness.onMessage(route, forSession)) {
                 return;
             }
-            if (quiescence instanceof RaftMessage.QuiesceResponse && (group == null || !group.isRunning())) {
+            if (forSession instanceof RaftMessage.JoinSessionResponse && (group == null || !group.isRunning())) {
                 // A core that no longer leads responds likewise.
-                post(route, new RaftMessage.Wake(quiescence.term(), RaftMessage.Wake.NO_ACK));
+                post(
+                        route,
+                        new RaftMessage.Wake(forSession.term(), RaftMessage.Wake.ALL_ROUNDS, RaftMessage.Wake.NO_ACK));
             }
         }
         if (group == null || !message.isFor(group.self())) {

@@ -67,7 +67,6 @@ final class HostedGroup implements RaftGroup {
     /** The cause given to {@link #fail}, which the core would report as a failure of the storage. */
     private @Nullable String failure;
 
-    private boolean wasLeader;
     private boolean isStopping;
     private boolean isQuiescent;
 
@@ -84,7 +83,13 @@ final class HostedGroup implements RaftGroup {
 
         this.id = log.descriptor().group();
         this.self = log.descriptor().self();
-        this.liveness = new GroupLiveness(loop.liveness(), id, self, settings.livenessTimeouts(), () -> step(PERMIT));
+        this.liveness = new GroupLiveness(
+                loop.liveness(),
+                id,
+                self,
+                settings.livenessTimeouts(),
+                () -> step(PERMIT),
+                notice -> step(new Input.LeaderCommit(notice)));
         this.core = newCore.apply(liveness);
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
@@ -148,9 +153,6 @@ final class HostedGroup implements RaftGroup {
     @Override
     public void onClientWaiting() {
         liveness.onClientWaiting();
-        if (core.needsClientNotice()) {
-            step(new Input.ClientWaiting());
-        }
     }
 
     @Override
@@ -345,8 +347,9 @@ final class HostedGroup implements RaftGroup {
         return !isHalted && !isStopping;
     }
 
-    boolean isPaced() {
-        return liveness.isPaced();
+    /** Whether clients would notice a failover at once. */
+    boolean isInUse() {
+        return !isQuiescent || !liveness.isPaced() || liveness.hasRecentWrites();
     }
 
     boolean isQuiescent() {
@@ -365,8 +368,12 @@ final class HostedGroup implements RaftGroup {
 
     void start() {
         ticks.begin();
-        liveness.start(listener.mayQuiesce(), listener.isPaced());
+        liveness.start(listener.usesSessions(), listener.isPaced());
         diskMonitor.poll();
+        if (id.equals(RaftGroupId.METADATA)) {
+            // Every replica serves its broker's reads of the metadata, so it must not wait for a ping to commit.
+            setHasReaders(true);
+        }
         if (appliedAtStart < core.base().id().index()) {
             installer.resume(core.base());
         }
@@ -396,11 +403,9 @@ final class HostedGroup implements RaftGroup {
         if (!isQuiescent && log.isDiskBusy() && !tryStep(new Input.DiskBusy())) {
             return;
         }
+        monitor.onTick(isQuiescent || !effects.isEmpty());
         if (!(effects.isEmpty() && events.isEmpty())) {
-            monitor.onTick();
             loop.markDirty(this);
-        } else if (isQuiescent) {
-            monitor.onTick();
         }
     }
 
@@ -649,14 +654,11 @@ final class HostedGroup implements RaftGroup {
         }
     }
 
-    /** Logs follower transitions at DEBUG: a thousand of them at INFO would slow startup noticeably. */
+    /** Logs at DEBUG, since thousands of lines would slow a failover. The owner of the host logs a summary. */
     private void deliverRoleChange(RaftStatus status) {
-        boolean isLeader = status.role() == Role.LEADER;
-        boolean isNotable = isLeader || wasLeader || id.equals(RaftGroupId.METADATA);
-        wasLeader = isLeader;
         monitor.onRoleChanged(status);
         LOG.log(
-                isNotable ? Level.INFO : Level.DEBUG,
+                id.equals(RaftGroupId.METADATA) ? Level.INFO : Level.DEBUG,
                 () -> id + " replica " + self + " is " + status.role() + " in term " + status.term() + ", leader "
                         + status.leader() + ", last index " + status.lastIndex() + ", commit index "
                         + status.commitIndex());

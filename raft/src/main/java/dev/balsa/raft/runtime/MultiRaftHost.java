@@ -245,11 +245,6 @@ public final class MultiRaftHost implements RaftHost {
         loops.forEach(loop -> loop.addHaltListener(listener));
     }
 
-    /** Lets idle groups quiesce. Thread-safe and idempotent. */
-    public void enableQuiescence() {
-        loops.forEach(loop -> loop.execute(loop.liveness()::enable));
-    }
-
     /** Ticks all sleeping listeners soon, in batches, because something that they poll has changed. Thread-safe. */
     public void wakeListeners() {
         loops.forEach(loop -> loop.execute(loop.sleepers()::hurry));
@@ -266,7 +261,7 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /**
-     * The number of replicas that neither send nor expect heartbeats. Thread-safe; does not involve the event loops.
+     * The number of replicas that have no work outstanding and no timer. Thread-safe; does not involve the event loops.
      */
     public int quiescentReplicas() {
         return loops.stream().mapToInt(GroupLoop::quiescentReplicas).sum();
@@ -307,7 +302,7 @@ public final class MultiRaftHost implements RaftHost {
 
     @Override
     public void onMessages(List<GroupMessage> messages, Runnable onProcessed) {
-        if (loops.size() == 1) {
+        if (loops.size() == 1 || messages.isEmpty()) {
             loops.getFirst().onMessages(messages, onProcessed);
             return;
         }
@@ -315,12 +310,17 @@ public final class MultiRaftHost implements RaftHost {
         loops.forEach(loop -> byLoop.add(new ArrayList<>()));
         messages.forEach(message -> byLoop.get(loopNumber(message.group())).add(message));
         AtomicInteger waiting = new AtomicInteger(loops.size());
+        Runnable onLoopDone = () -> {
+            if (waiting.decrementAndGet() == 0) {
+                onProcessed.run();
+            }
+        };
         for (int i = 0; i < loops.size(); i++) {
-            loops.get(i).onMessages(byLoop.get(i), () -> {
-                if (waiting.decrementAndGet() == 0) {
-                    onProcessed.run();
-                }
-            });
+            if (byLoop.get(i).isEmpty()) {
+                onLoopDone.run();
+            } else {
+                loops.get(i).onMessages(byLoop.get(i), onLoopDone);
+            }
         }
     }
 

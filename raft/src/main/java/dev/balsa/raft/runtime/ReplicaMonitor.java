@@ -11,12 +11,15 @@ import java.util.function.Consumer;
 
 /**
  * Publishes one replica's {@link ReplicaStats} when they change, so that monitoring never visits the event loop. It
- * has no timer: a leader updates it with the heartbeats that it sends anyway. Event loop only, except for {@link
+ * has no timer: a leader updates it on the ticks that it has to run anyway. Event loop only, except for {@link
  * #stats}.
  */
 final class ReplicaMonitor {
     /** A voter may lag by one to two such periods, which are two seconds by default. */
     private static final int LAG_TICKS = 40;
+
+    /** The interval of updates while work is outstanding. It gives followers time to respond to a new leader. */
+    private static final int UPDATE_TICKS = 4;
 
     private final RaftCore core;
     private final Consumer<ElectionCounts> elections;
@@ -27,6 +30,7 @@ final class ReplicaMonitor {
     private long requiredIndex;
     private long nextRequiredIndex;
     private long periodStartTick;
+    private long updatedTick;
     private volatile ReplicaStats stats;
 
     /** @param totalLag by broker id; shared with other monitors, each of which adds its changes */
@@ -55,6 +59,7 @@ final class ReplicaMonitor {
             requiredIndex = status.commitIndex();
             nextRequiredIndex = requiredIndex;
             periodStartTick = status.tick();
+            updatedTick = status.tick();
         } else if (stats.role() == Role.CANDIDATE) {
             elections.accept(ElectionCounts.LOST);
         }
@@ -68,12 +73,17 @@ final class ReplicaMonitor {
         publish(new ReplicaStats(stats.log(), Role.HALTED, false, 0, 0, List.of()));
     }
 
-    /** Call after the core has processed a tick. */
-    void onTick() {
+    /**
+     * Call after the core has processed a tick.
+     *
+     * @param isDue whether the tick has sent heartbeats, or is the last one
+     */
+    void onTick(boolean isDue) {
         ReplicaStats last = stats;
-        if (last.role() != Role.LEADER) {
+        if (last.role() != Role.LEADER || (!isDue && core.tick() - updatedTick < UPDATE_TICKS)) {
             return;
         }
+        updatedTick = core.tick();
         if (core.tick() - periodStartTick >= LAG_TICKS) {
             periodStartTick = core.tick();
             requiredIndex = nextRequiredIndex;

@@ -28,7 +28,11 @@ final class TickSchedule {
     private long tick;
     private long nextNanos;
     private long backlogEndNanos;
-    private long nextStandstillNanos;
+
+    /** The time of tick 0 if the ticks had kept up with the clock since the last lag was reported. */
+    private long originNanos;
+
+    private boolean wasPaused;
     private boolean hasBacklog;
     private int backlogTicks;
     private long deferredTicks;
@@ -38,11 +42,11 @@ final class TickSchedule {
         this.maxCatchUp = maxCatchUp;
         this.nextNanos = nowNanos + tickNanos;
         this.backlogEndNanos = nowNanos;
-        this.nextStandstillNanos = nowNanos;
+        this.originNanos = nowNanos;
         nanosOfTick[0] = nowNanos;
     }
 
-    /** The number of ticks to run now. Those beyond the catch-up limit are dropped. */
+    /** The number of ticks to run now. A delay beyond the catch-up limit is a pause, whose ticks are dropped. */
     int due(long nowNanos) {
         long lateNanos = nowNanos - nextNanos;
         if (lateNanos < 0 || (hasBacklog && (nowNanos - backlogEndNanos < 0 || backlogTicks >= MAX_BACKLOG_TICKS))) {
@@ -50,7 +54,9 @@ final class TickSchedule {
         }
         long missed = 1 + lateNanos / tickNanos;
         nextNanos += missed * tickNanos;
-        int due = (int) Math.min(missed, maxCatchUp + deferredTicks);
+        boolean isPause = missed > maxCatchUp + deferredTicks;
+        wasPaused |= isPause;
+        int due = (int) (isPause ? 1 + deferredTicks : missed);
         deferredTicks = 0;
         return due;
     }
@@ -82,16 +88,25 @@ final class TickSchedule {
     void onEventsProcessed(long nowNanos, boolean areEventsLeft) {
         hasBacklog = areEventsLeft;
         if (nowNanos - nextNanos > 0) {
+            wasPaused |= nowNanos - nextNanos >= maxCatchUp * tickNanos;
             nextNanos = nowNanos;
         }
     }
 
-    /** Returns true at the slowed tick rate while the backlog has stopped the ticks. */
-    boolean pollStandstill(long nowNanos) {
-        if (!hasBacklog || backlogTicks < MAX_BACKLOG_TICKS || nowNanos - nextStandstillNanos < 0) {
+    /** Returns whether the event loop has been paused since the last call. */
+    boolean pollPause() {
+        boolean result = wasPaused;
+        wasPaused = false;
+        return result;
+    }
+
+    /** Returns true whenever the ticks have fallen a few more behind the clock. Call after running the due ticks. */
+    boolean pollLag(long nowNanos) {
+        long lagTicks = (nowNanos - originNanos) / tickNanos - tick;
+        if (lagTicks < MAX_SLOWDOWN) {
             return false;
         }
-        nextStandstillNanos = nowNanos + MAX_SLOWDOWN * tickNanos;
+        originNanos += lagTicks * tickNanos;
         return true;
     }
 

@@ -75,7 +75,7 @@ final class TraceText {
             case RaftMessage.SnapshotProgress m ->
                 "SnapshotProgress term=" + m.term() + " session=" + m.session() + " position=" + m.position();
             case RaftMessage.LeaderHint m -> "LeaderHint term=" + m.term() + " leader=" + node(m.leader());
-            case RaftMessage.Quiescence m -> m.toString();
+            case RaftMessage.Liveness m -> m.toString();
             case RaftMessage.TimeoutNow m -> "TimeoutNow term=" + m.term();
             case RaftMessage.ObserverHello m ->
                 "ObserverHello term=" + m.term() + " last=" + m.lastIndex() + "@" + m.lastTerm();

@@ -26,7 +26,7 @@ class FollowerReadersTest {
 
     @BeforeEach
     void start() {
-        cluster.quiesces = true;
+        cluster.usesSessions = true;
         cluster.preferredLeader = 1;
         cluster.createGroups(1);
         cluster.brokers.forEach(cluster::boot);
@@ -94,10 +94,11 @@ class FollowerReadersTest {
         cluster.dropped = message -> message.from().equals(follower.replica)
                 || (message.to().equals(follower.replica) && message.message() instanceof RaftMessage.AppendEntries);
         setHasReaders(true);
-        for (int i = 0; i < 200; i++) {
-            write("a");
-        }
+        write("a");
+        cluster.run(100);
         assertTrue(leaderCommitIndex().orElseThrow() > 1);
+        cluster.runUntil(
+                "the follower is unfit", 2_000, () -> leaderCommitIndex().isEmpty());
         assertEquals(1, follower.listener(GROUP).group.status().commitIndex());
     }
 

@@ -67,8 +67,8 @@ class IterationBoundsTest {
     @Test
     void checksTheTimeAfterALargeFrame() {
         ReplicaId replica = new ReplicaId(1, new UUID(1, 1));
-        GroupMessage message =
-                new GroupMessage(new RaftGroupId(1), replica, replica, new RaftMessage.Heartbeat(1, 1, 0));
+        GroupMessage message = new GroupMessage(
+                new RaftGroupId(1), replica, replica, new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of()));
         for (int i = 0; i < 10; i++) {
             host.onMessages(Collections.nCopies(100, message), processed::incrementAndGet);
         }

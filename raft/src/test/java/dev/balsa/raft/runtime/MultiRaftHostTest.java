@@ -318,7 +318,7 @@ class MultiRaftHostTest {
                         FIRST,
                         cluster.brokers.get(leader.id % 3).replica,
                         leader.replica,
-                        new RaftMessage.HeartbeatResponse(term + 1, 1, 0))));
+                        new RaftMessage.AppendEntries(term + 1, 1, 0, 0, 0, List.of()))));
         leader.running().iterate(cluster.nowNanos);
         assertEquals(List.of("proposed 5", "role FOLLOWER " + (term + 1)), listener.calls);
     }

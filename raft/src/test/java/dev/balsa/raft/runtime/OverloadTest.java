@@ -35,7 +35,7 @@ class OverloadTest {
     }
 
     private void start(int groups, int preferredLeader) {
-        cluster.quiesces = true;
+        cluster.usesSessions = true;
         cluster.isTraced = false;
         cluster.preferredLeader = preferredLeader;
         cluster.createGroups(groups);
@@ -106,6 +106,61 @@ class OverloadTest {
         long before = roleChanges();
         writeToAllWithoutEnoughCpu(250);
         assertEquals(before, roleChanges());
+    }
+
+    @Test
+    void pingsDoNotWaitBehindTheBacklogOfFollowers() {
+        start(5);
+        long before = roleChanges();
+        cluster.brokers.subList(1, 3).forEach(broker -> occupy(broker, 4_000, MS));
+        cluster.run(3_000);
+        assertTrue(leader.listener(GROUP).group.mayServeReads(cluster.nowNanos));
+        assertEquals(before, roleChanges());
+    }
+
+    /** The brokers take turns on a busy host, and in the end the leader misses several turns. */
+    @Test
+    void brokersThatArePausedThemselvesGiveTheirPeersMoreTime() {
+        start(5);
+        long before = roleChanges();
+        for (int turn = 0; turn < 30; turn++) {
+            for (Broker broker : cluster.brokers) {
+                broker.isPaused = broker.id != 1 + turn % 3;
+            }
+            cluster.propose(leader, GROUP, turn, "a");
+            cluster.run(300);
+        }
+        cluster.brokers.forEach(broker -> broker.isPaused = broker == leader);
+        cluster.run(1_500);
+        leader.isPaused = false;
+        cluster.run(3_000);
+        assertEquals(before, roleChanges());
+    }
+
+    @Test
+    void saturatedSurvivorsElectEachLostLeaderOnce() {
+        int groups = 600;
+        start(groups);
+        leader.listeners.keySet().forEach(group -> cluster.propose(leader, group, 1, "a"));
+        cluster.run(10);
+        cluster.nanosPerMessage = 2 * MS;
+
+        cluster.kill(leader);
+        List<Broker> survivors = cluster.brokers.subList(1, 3);
+        cluster.runUntil(
+                "all groups have a leader",
+                60_000,
+                () -> survivors.stream().allMatch(broker -> broker.running().quiescentReplicas() == groups)
+                        && elections(survivors) >= groups);
+
+        assertEquals(groups, elections(survivors));
+    }
+
+    private static long elections(List<Broker> brokers) {
+        return brokers.stream()
+                .map(broker -> broker.running().elections())
+                .mapToLong(counts -> counts.won() + counts.lost())
+                .sum();
     }
 
     private void writeToAllWithoutEnoughCpu(int groups) {

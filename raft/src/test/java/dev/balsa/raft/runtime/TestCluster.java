@@ -89,7 +89,7 @@ final class TestCluster {
     long nanosPerMessage;
 
     /** Applies to brokers that boot later. */
-    boolean quiesces;
+    boolean usesSessions;
 
     Set<RaftGroupId> unpaced = Set.of();
 
@@ -140,15 +140,13 @@ final class TestCluster {
                 throttle);
         MultiRaftHost host = MultiRaftHost.stepped(settings, dependencies);
         broker.host = host;
-        if (quiesces) {
-            host.enableQuiescence();
-        }
         RaftSettings raft = broker.id == preferredLeader ? raftSettings.withFirstElectionTicks(2) : raftSettings;
         for (GroupLog log : broker.store.groups()) {
             TestSnapshots snapshots = broker.snapshots.get(log.descriptor().group());
             long appliedIndex = snapshots == null ? 0 : snapshots.appliedIndex();
             host.start(log, raft, new TestEntries(), appliedIndex, group -> {
                 TestListener listener = new TestListener(group, appliedIndex, snapshots);
+                listener.usesSessions = usesSessions;
                 listener.isPaced = !unpaced.contains(group.id());
                 broker.listeners.put(group.id(), listener);
                 return listener;

@@ -34,6 +34,7 @@ final class TestListener implements GroupListener {
     boolean isIdle;
     boolean isPolled = true;
     boolean hasWaitingClients;
+    boolean usesSessions;
     boolean isPaced = true;
     Runnable onCommitted = () -> {};
 
@@ -106,8 +107,8 @@ final class TestListener implements GroupListener {
     }
 
     @Override
-    public boolean mayQuiesce() {
-        return true;
+    public boolean usesSessions() {
+        return usesSessions;
     }
 
     @Override

@@ -17,7 +17,9 @@ class TickScheduleTest {
         assertEquals(1, ticks.due(10));
         assertEquals(0, ticks.due(59));
         assertEquals(2, ticks.due(110));
-        assertEquals(3, ticks.due(10_000));
+        assertFalse(ticks.pollPause());
+        assertEquals(1, ticks.due(10_000));
+        assertTrue(ticks.pollPause());
         assertEquals(0, ticks.due(10_009), "dropped ticks are not replayed");
         assertEquals(1, ticks.due(10_010));
         assertEquals(10_060, ticks.nextNanos());
@@ -66,6 +68,6 @@ class TickScheduleTest {
         assertEquals(5 * TICK, ticks.deferUntil(Long.MAX_VALUE));
 
         assertEquals(5, ticks.due(5 * TICK));
-        assertEquals(3, ticks.due(100 * TICK));
+        assertEquals(1, ticks.due(100 * TICK));
     }
 }

@@ -28,22 +28,6 @@ enum ConnectionType {
     }
 
     static ConnectionType of(RaftMessage message) {
-        return switch (message) {
-            case RaftMessage.AppendEntries append -> DATA;
-            case RaftMessage.PreVoteRequest request -> CONTROL;
-            case RaftMessage.PreVoteResponse response -> CONTROL;
-            case RaftMessage.RequestVote request -> CONTROL;
-            case RaftMessage.VoteResponse response -> CONTROL;
-            case RaftMessage.AppendAccepted accepted -> CONTROL;
-            case RaftMessage.AppendRejected rejected -> CONTROL;
-            case RaftMessage.Heartbeat heartbeat -> CONTROL;
-            case RaftMessage.HeartbeatResponse response -> CONTROL;
-            case RaftMessage.ObserverHello hello -> CONTROL;
-            case RaftMessage.TimeoutNow timeoutNow -> CONTROL;
-            case RaftMessage.InstallSnapshot install -> DATA;
-            case RaftMessage.LeaderHint hint -> CONTROL;
-            case RaftMessage.Quiescence quiescence -> CONTROL;
-            case RaftMessage.SnapshotProgress progress -> CONTROL;
-        };
+        return message.isData() ? DATA : CONTROL;
     }
 }

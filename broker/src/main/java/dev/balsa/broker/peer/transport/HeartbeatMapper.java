@@ -13,8 +13,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the heartbeats of many Raft groups as flat integer arrays. A thousand idle groups exchange tens of thousands
- * per second, and one protobuf message each would dominate an idle broker's CPU time.
+ * Encodes the heartbeats of many Raft groups as flat integer arrays. A query of all end offsets causes thousands at
+ * once, and one protobuf message each would dominate its cost.
  */
 final class HeartbeatMapper {
     private static final int REQUEST_FIELDS = 4;
@@ -91,14 +91,14 @@ final class HeartbeatMapper {
         }
     }
 
-    private static RaftGroupId group(long id) throws MalformedFrameException {
+    static RaftGroupId group(long id) throws MalformedFrameException {
         if (id < 0) {
             throw new MalformedFrameException("group id " + id + " is negative");
         }
         return new RaftGroupId(id);
     }
 
-    private static int toInt(long number) throws MalformedFrameException {
+    static int toInt(long number) throws MalformedFrameException {
         if (number != (int) number) {
             throw new MalformedFrameException(
                     "heartbeat value " + number + " is out of range for a term or disk state");

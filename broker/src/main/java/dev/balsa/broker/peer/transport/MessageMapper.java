@@ -49,6 +49,9 @@ final class MessageMapper {
         if (message instanceof RaftMessage.InstallSnapshot install) {
             bytes += SnapshotMapper.variableBytes(install);
         }
+        if (message instanceof RaftMessage.Ping ping) {
+            bytes += (long) ping.commits().size() * LivenessMapper.MAX_COMMIT_BYTES;
+        }
         return bytes;
     }
 
@@ -69,7 +72,7 @@ final class MessageMapper {
                 throw new IllegalArgumentException("heartbeats must be encoded by HeartbeatMapper: " + message);
             case RaftMessage.ObserverHello hello -> wire.setObserverHello(wire(hello));
             case RaftMessage.TimeoutNow timeoutNow -> wire.setTimeoutNow(wire(timeoutNow));
-            case RaftMessage.Quiescence quiescence -> QuiescenceMapper.set(wire, quiescence);
+            case RaftMessage.Liveness liveness -> LivenessMapper.set(wire, liveness);
             case RaftMessage.LeaderHint hint -> wire.setLeaderHint(wire(hint));
             case RaftMessage.InstallSnapshot install -> wire.setInstallSnapshot(SnapshotMapper.wire(install));
             case RaftMessage.SnapshotProgress progress ->
@@ -110,12 +113,12 @@ final class MessageMapper {
             case LEADER_HINT -> message(wire.getLeaderHint());
             case INSTALL_SNAPSHOT -> SnapshotMapper.message(wire.getInstallSnapshot());
             case INSTALL_SNAPSHOT_RESPONSE -> SnapshotMapper.message(wire.getInstallSnapshotResponse());
-            case QUIESCE -> QuiescenceMapper.message(wire.getQuiesce());
-            case QUIESCE_RESPONSE -> QuiescenceMapper.message(wire.getQuiesceResponse());
-            case WAKE -> QuiescenceMapper.message(wire.getWake());
-            case WAKE_ACK -> QuiescenceMapper.message(wire.getWakeAck());
-            case PING -> QuiescenceMapper.message(wire.getPing());
-            case PONG -> QuiescenceMapper.message(wire.getPong());
+            case JOIN_SESSION -> LivenessMapper.message(wire.getJoinSession());
+            case JOIN_SESSION_RESPONSE -> LivenessMapper.message(wire.getJoinSessionResponse());
+            case WAKE -> LivenessMapper.message(wire.getWake());
+            case WAKE_ACK -> LivenessMapper.message(wire.getWakeAck());
+            case PING -> LivenessMapper.message(wire.getPing());
+            case PONG -> LivenessMapper.message(wire.getPong());
             case MESSAGE_NOT_SET ->
                 throw new MalformedFrameException("a message for group " + wire.getGroupId() + " has an unknown type");
         };

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +32,18 @@ final class PeerLink implements OutboundConnection.Listener {
 
     private static final long REPORT_PAUSE_DOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /**
+     * The failed connection attempts that are reported per outage. On a busy broker, the dead peer's last messages may
+     * be processed after the first report, and make it look alive.
+     */
+    static final int CRASH_REPORTS = 5;
+
     private final int peerId;
     private final TransportDependencies dependencies;
     private final PeerListener listener;
     private final OutboundConnection control;
     private final OutboundConnection data;
-    private final AtomicBoolean isCrashReported = new AtomicBoolean();
+    private final AtomicInteger crashReportsLeft = new AtomicInteger(CRASH_REPORTS);
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
     /** The Raft groups whose next entry exceeds the peer's memory, and since when. */
@@ -138,7 +145,7 @@ final class PeerLink implements OutboundConnection.Listener {
     @Override
     public void onConnected(OutboundConnection connection) {
         if (connection.type() == ConnectionType.CONTROL) {
-            isCrashReported.set(false);
+            crashReportsLeft.set(CRASH_REPORTS);
         } else {
             withheld.clear();
         }
@@ -147,13 +154,15 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     /**
-     * A refused or reset control connection means that the peer process is down. Reporting this, once per outage, lets
-     * its Raft groups fail over in a fraction of the election timeout.
+     * A refused or reset control connection means that the peer process is down. Reporting this lets its Raft groups
+     * fail over in a fraction of the election timeout.
      */
     @Override
     public void onDisconnected(OutboundConnection connection, DisconnectReason reason, boolean wasUp) {
         boolean isDead = reason == DisconnectReason.REFUSED || reason == DisconnectReason.RESET;
-        if (connection.type() == ConnectionType.CONTROL && isDead && isCrashReported.compareAndSet(false, true)) {
+        if (connection.type() == ConnectionType.CONTROL
+                && isDead
+                && crashReportsLeft.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
             listener.onConnectionRefused(peerId);
         }
         if (wasUp) {

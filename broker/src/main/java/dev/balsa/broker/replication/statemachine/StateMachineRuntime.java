@@ -335,7 +335,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     @Override
-    public boolean mayQuiesce() {
+    public boolean usesSessions() {
         return true;
     }
 

@@ -53,8 +53,8 @@ class MessageMapperTest {
             assertSame(message, onlyMessage(read.getFrame()));
         }
         Set<Class<?>> all = new HashSet<>(List.of(RaftMessage.class.getPermittedSubclasses()));
-        all.remove(RaftMessage.Quiescence.class);
-        all.addAll(List.of(RaftMessage.Quiescence.class.getPermittedSubclasses()));
+        all.remove(RaftMessage.Liveness.class);
+        all.addAll(List.of(RaftMessage.Liveness.class.getPermittedSubclasses()));
         assertEquals(all, kinds, "all kinds were tried");
     }
 

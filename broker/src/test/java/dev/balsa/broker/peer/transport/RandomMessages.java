@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Generates Raft messages of every type over the full range of valid values. */
 final class RandomMessages {
@@ -58,17 +59,31 @@ final class RandomMessages {
             case 13 ->
                 new RaftMessage.LeaderHint(
                         term(), new ReplicaId(random.nextInt(), new UUID(random.nextLong(), random.nextLong())));
-            case 14 -> new RaftMessage.Quiesce(term(), index(), index(), random.nextLong(), random.nextBoolean());
+            case 14 ->
+                new RaftMessage.JoinSession(new RaftMessage.Heartbeat(term(), index(), index()), random.nextLong());
             case 15 ->
-                new RaftMessage.QuiesceResponse(
-                        term(), index(), random.nextLong(), DiskState.ofCode(random.nextInt(32)));
-            case 16 -> new RaftMessage.Wake(term(), random.nextLong());
+                new RaftMessage.JoinSessionResponse(
+                        new RaftMessage.HeartbeatResponse(
+                                term(), index(), index(), DiskState.ofCode(random.nextInt(32)), random.nextBoolean()),
+                        random.nextLong());
+            case 16 -> new RaftMessage.Wake(term(), index(), random.nextLong());
             case 17 -> new RaftMessage.WakeAck(random.nextLong());
-            case 18 -> new RaftMessage.Ping(random.nextLong(), index(), random.nextBoolean());
+            case 18 ->
+                new RaftMessage.Ping(
+                        random.nextLong(),
+                        index(),
+                        random.nextBoolean(),
+                        Stream.generate(this::commitNotice)
+                                .limit(random.nextInt(20))
+                                .toList());
             case 19 ->
                 new RaftMessage.Pong(random.nextLong(), index(), RaftMessage.SessionState.values()[random.nextInt(3)]);
             default -> throw new IllegalArgumentException("there are " + KINDS + " kinds");
         };
+    }
+
+    private RaftMessage.CommitNotice commitNotice() {
+        return new RaftMessage.CommitNotice(new RaftGroupId(index()), term(), index(), index(), random.nextBoolean());
     }
 
     private SnapshotChunk chunk() {

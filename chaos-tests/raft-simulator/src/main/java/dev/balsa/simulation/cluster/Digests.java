@@ -42,8 +42,10 @@ final class Digests {
                         m.chunk().end());
             case RaftMessage.SnapshotProgress m -> fold(13, m.term(), m.session(), m.position());
             case RaftMessage.LeaderHint m -> fold(14, m.term(), m.leader().brokerId());
-            case RaftMessage.Quiesce m -> fold(15, m.term(), m.round(), m.commitIndex(), m.endpoint());
-            case RaftMessage.QuiesceResponse m -> fold(16, m.term(), m.round(), m.session());
+            case RaftMessage.JoinSession m ->
+                fold(15, m.term(), m.heartbeat().round(), m.heartbeat().commitIndex(), m.endpoint());
+            case RaftMessage.JoinSessionResponse m ->
+                fold(16, m.term(), m.response().round(), m.session());
             case RaftMessage.Wake m -> fold(17, m.term(), m.id());
             case RaftMessage.WakeAck m -> fold(18, m.id());
             case RaftMessage.Ping m -> fold(19, m.session(), m.tick(), bit(m.isProbe()));

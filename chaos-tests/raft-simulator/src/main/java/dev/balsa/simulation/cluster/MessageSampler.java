@@ -63,8 +63,8 @@ final class MessageSampler {
             case RaftMessage.InstallSnapshot m -> 11;
             case RaftMessage.SnapshotProgress m -> 12;
             case RaftMessage.LeaderHint m -> 13;
-            case RaftMessage.Quiesce m -> 14;
-            case RaftMessage.QuiesceResponse m -> 15;
+            case RaftMessage.JoinSession m -> 14;
+            case RaftMessage.JoinSessionResponse m -> 15;
             case RaftMessage.Wake m -> 16;
             case RaftMessage.WakeAck m -> 17;
             case RaftMessage.Ping m -> 18;

@@ -26,8 +26,13 @@ public record SimContext(
         return Randomness.stream(seed, purpose);
     }
 
-    /** Whether the seed's group quiesces when idle. */
-    public boolean quiesces() {
+    /** Whether the seed's group uses liveness sessions, as all groups of a broker do, or only heartbeats. */
+    public boolean usesSessions() {
+        return seed % 3 != 1;
+    }
+
+    /** Whether the clients pause for most of the fault phase. */
+    public boolean hasIdlePeriods() {
         return seed % 3 == 0;
     }
 

@@ -185,15 +185,15 @@ public final class SimNode implements SimDisk.Owner {
         PeerLiveness sessions = new PeerLiveness(
                 context.stream("endpoint-" + number + "-" + process).nextLong(),
                 (route, message) -> send(new Effects.Send(route.peer(), message)));
-        sessions.enable();
         liveness = sessions;
         GroupLiveness member = new GroupLiveness(
                 sessions,
                 GROUP,
                 id,
                 settings.livenessTimeouts(),
-                () -> step(Objects.requireNonNull(core), new Input.Permit()));
-        member.start(context.quiesces(), /* paced= */ true);
+                () -> step(Objects.requireNonNull(core), new Input.Permit()),
+                notice -> step(Objects.requireNonNull(core), new Input.LeaderCommit(notice)));
+        member.start(context.usesSessions(), /* paced= */ true);
         try {
             return new RaftCore(
                     settings.withFirstElectionTicks(firstElectionTicks),
@@ -409,7 +409,7 @@ public final class SimNode implements SimDisk.Owner {
         if (input instanceof Input.ConnectionRefused(ReplicaId peer)) {
             sessions.onConnectionRefused(peer.brokerId());
         }
-        boolean isConsumed = input instanceof Input.Received(ReplicaId from, RaftMessage.Quiescence message)
+        boolean isConsumed = input instanceof Input.Received(ReplicaId from, RaftMessage.Liveness message)
                 && sessions.onMessage(new Route(GROUP, id, from), message);
         if (!isConsumed) {
             step(running, input);

@@ -41,7 +41,7 @@ final class PersistBeforeSend extends Invariant {
             case RaftMessage.ObserverHello m -> {}
             case RaftMessage.TimeoutNow m -> {}
             case RaftMessage.LeaderHint m -> {}
-            case RaftMessage.Quiescence m -> {}
+            case RaftMessage.Liveness m -> {}
             case RaftMessage.InstallSnapshot m -> {}
             case RaftMessage.SnapshotProgress m -> {}
         }

@@ -6,12 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.TestCluster.Broker;
 import java.util.ArrayList;
@@ -27,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests groups that share liveness sessions. The simulator has one group, whose sessions end with it. */
-class QuiescenceTest {
+class LivenessTest {
     private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     private TestCluster cluster = new TestCluster(0, 0, HostSettings.DEFAULT, RaftSettings.DEFAULT);
@@ -41,7 +45,7 @@ class QuiescenceTest {
 
     private Broker start(long seed, int groupCount, int loops) {
         cluster = new TestCluster(seed, 3, HostSettings.DEFAULT.withLoops(loops), RaftSettings.DEFAULT);
-        cluster.quiesces = true;
+        cluster.usesSessions = true;
         cluster.unpaced = unpaced;
         cluster.isTraced = false;
         cluster.preferredLeader = 1;
@@ -140,11 +144,11 @@ class QuiescenceTest {
     }
 
     @Test
-    void nothingQuiescesBeforeItIsEnabled() {
+    void groupWithoutSessionsSendsNoPings() {
         cluster = TestCluster.ofThree(1, 3);
         cluster.awaitLeader(GROUP);
 
-        assertTrue(sentDuring(5_000).stream().noneMatch(RaftMessage.Quiescence.class::isInstance));
+        assertTrue(sentDuring(5_000).stream().noneMatch(RaftMessage.Liveness.class::isInstance));
     }
 
     @Test
@@ -210,7 +214,6 @@ class QuiescenceTest {
                 "the write commits", 4, () -> leader.listener(GROUP).texts().equals(List.of("a")));
 
         assertTrue(serves(leader, GROUP));
-        assertEquals(groups.size() - 1, leader.running().quiescentReplicas());
         awaitQuiescence();
         assertEquals(List.of("a"), broker(3).listener(GROUP).texts());
         assertEquals(elections, elections());
@@ -288,7 +291,6 @@ class QuiescenceTest {
         leader.running().prioritize(consumed);
         cluster.propose(leader, active, 1, "a");
         cluster.run(100);
-        assertEquals(groups.size() - 1, leader.running().quiescentReplicas());
         long before = elections() - groups.size();
 
         cluster.kill(leader);
@@ -482,18 +484,166 @@ class QuiescenceTest {
     }
 
     @Test
-    void delayedHeartbeatDoesNotEndQuiescence() {
-        Broker leader = start(15, 5);
-        int term = leader.listener(GROUP).group.status().term();
+    void activeGroupsSendNoHeartbeatsAndCommitOnFollowers() {
+        Broker leader = start(15, 20);
 
-        broker(2)
-                .running()
-                .onMessages(List.of(new GroupMessage(
-                        GROUP, leader.replica, broker(2).replica, new RaftMessage.Heartbeat(term, 1, 0))));
+        for (int written = 1; written <= 10; written++) {
+            groups.forEach(group -> cluster.propose(leader, group, 1, "a"));
+            List<RaftMessage> sent = sentDuring(250).stream()
+                    .filter(message -> !isOfSession(message))
+                    .toList();
+
+            assertEquals(4 * groups.size(), sent.size(), "a request and a response for each follower");
+            assertEquals(written, broker(3).listener(GROUP).texts().size());
+            assertTrue(serves(leader, GROUP));
+        }
+    }
+
+    private static boolean isOfSession(RaftMessage message) {
+        return message instanceof RaftMessage.Ping || message instanceof RaftMessage.Pong;
+    }
+
+    @Test
+    void commitNoticeIsRepeatedUntilAPingIsRenewed() {
+        Broker leader = start(15, 5);
+        cluster.dropped = message -> isOfSession(message.message());
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(500);
+        assertEquals(List.of(), broker(2).listener(GROUP).texts());
+
+        cluster.dropped = message -> false;
+        cluster.run(200);
+
+        assertEquals(List.of("a"), broker(2).listener(GROUP).texts());
+        assertTrue(sentDuring(500).stream()
+                .noneMatch(m ->
+                        m instanceof RaftMessage.Ping ping && !ping.commits().isEmpty()));
+    }
+
+    @Test
+    void entriesDelayTheLossOfASessionButRenewNoLease() {
+        Broker leader = start(15, 5);
+        RaftGroupId idle = groups.getLast();
+        cluster.dropped = message -> isOfSession(message.message());
+
+        for (int i = 0; i < 30; i++) {
+            cluster.propose(leader, GROUP, 1, "a");
+            cluster.run(100);
+        }
+
+        assertEquals(groups.size(), led(leader));
+        assertFalse(serves(leader, idle));
+    }
+
+    @Test
+    void groupWhoseEntriesAreLostGetsAnotherLeader() {
+        checkStuckGroup(RaftMessage::isData, 33_000);
+    }
+
+    @Test
+    void groupWhoseFollowersDoNotRespondGetsAnotherLeader() {
+        checkStuckGroup(message -> !(message instanceof RaftMessage.Liveness), 8_000);
+    }
+
+    private void checkStuckGroup(Predicate<RaftMessage> isLost, int maxMs) {
+        Broker leader = start(15, 5);
+        cluster.dropped = message -> message.group().equals(GROUP)
+                && message.from().equals(leader.replica)
+                && isLost.test(message.message());
+
+        cluster.propose(leader, GROUP, 1, "a");
+
+        awaitSuccessor(leader, GROUP, maxMs);
+        assertEquals(groups.size() - 1, led(leader));
+    }
+
+    @Test
+    void stallOfAllDisksUnseatsNoLeader() {
+        Broker leader = start(15, 5);
+        cluster.brokers.forEach(broker -> broker.isDiskStalled = true);
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(3_000);
+
+        broker(2).isDiskStalled = false;
+        cluster.run(300);
+        leader.isDiskStalled = false;
         cluster.run(10);
 
-        assertTrue(isQuiescent(broker(2)));
         assertSame(leader, cluster.leader(GROUP));
+        assertEquals(List.of("a"), leader.listener(GROUP).texts());
+    }
+
+    @Test
+    void delayedReleaseDoesNotUndoALaterInvitation() {
+        Broker leader = start(15, 5);
+        List<ReplicaId> voters = List.of(leader.replica, broker(2).replica);
+        cluster.dropped = message -> message.message() instanceof RaftMessage.Wake;
+        cluster.changeMembership(leader, GROUP, Configuration.ofVoters(voters));
+        cluster.changeMembership(leader, GROUP, new Configuration(voters, List.of(broker(3).replica)));
+        awaitQuiescence();
+
+        cluster.dropped = message -> false;
+
+        assertTrue(sentDuring(300).stream().anyMatch(RaftMessage.WakeAck.class::isInstance));
+        assertTrue(isQuiescent(broker(3)));
+    }
+
+    /** The leader must not count on a follower that joined and then left, if it learns of both in reverse order. */
+    @Test
+    void joinResponseFromBeforeAWithdrawalIsIgnored() {
+        Broker leader = start(15, 5);
+        List<GroupMessage> responses = cluster.brokers.stream()
+                .flatMap(broker -> broker.sent.stream())
+                .flatMap(frame -> frame.messages().stream())
+                .filter(m -> m.group().equals(GROUP) && m.message() instanceof RaftMessage.JoinSessionResponse)
+                .toList();
+        assertEquals(2, responses.size());
+        cluster.dropped = message -> !isOfSession(message.message());
+
+        for (GroupMessage joined : responses) {
+            var wake = new RaftMessage.Wake(joined.message().term(), 0, 1);
+            leader.running().onMessages(List.of(new GroupMessage(GROUP, joined.from(), joined.to(), wake), joined));
+        }
+        cluster.run(1_000);
+
+        assertFalse(serves(leader, GROUP));
+    }
+
+    @Test
+    void transferDoesNotHoldUpTheLeasesOfOtherGroups() {
+        Broker leader = start(15, 5);
+        cluster.dropped = message -> message.message() instanceof RaftMessage.WakeAck;
+
+        leader.listener(GROUP).group.transfer(broker(2).replica, CampaignReason.OPERATOR, new TransferCallback() {
+            @Override
+            public void onTransferred(int term) {}
+
+            @Override
+            public void onFailed(TransferFailure reason) {
+                throw new AssertionError(reason);
+            }
+        });
+        cluster.run(2_000);
+
+        assertTrue(serves(broker(2), GROUP));
+        assertTrue(serves(leader, groups.getLast()));
+    }
+
+    @Test
+    void followerWithTheLongerLogTakesOverTheTurnOfTheFirstSuccessor() {
+        Broker leader = start(8, 2_000);
+        groups.forEach(leader.running()::prioritize);
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(200);
+        cluster.dropped = message ->
+                message.to().equals(broker(2).replica) && message.message().isData();
+        cluster.propose(leader, GROUP, 2, "b");
+        cluster.run(10);
+        cluster.dropped = message -> false;
+
+        cluster.kill(leader);
+
+        awaitSuccessor(leader, GROUP, 320);
     }
 
     /** Without refused connections, stickiness makes leases exclusive. */
