@@ -103,11 +103,11 @@ class SenderTest {
             accumulator.beginFlush();
             List<DeliveryFuture> deliveries =
                     IntStream.range(0, partitions).mapToObj(this::append).toList();
-            runUntil(sender, () -> attempts.get() >= partitions && isAnswered());
+            runUntil(sender, () -> attempts.get() >= partitions && hasAllResponses());
             for (int second = 0; second <= 5; second++) {
                 timeMs += 1_000;
                 int allowed = partitions + 100 + 10 * second;
-                runUntil(sender, () -> attempts.get() >= allowed && isAnswered());
+                runUntil(sender, () -> attempts.get() >= allowed && hasAllResponses());
                 assertEquals(allowed, attempts.get());
             }
 
@@ -146,7 +146,7 @@ class SenderTest {
         }
     }
 
-    private boolean isAnswered() {
+    private boolean hasAllResponses() {
         return metrics.snapshot(budget, 0).get("requests-in-flight") == 0;
     }
 

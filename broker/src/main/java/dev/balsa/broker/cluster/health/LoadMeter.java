@@ -61,13 +61,13 @@ final class LoadMeter {
         return delaysRequests ? Optional.of(Slowness.REQUESTS) : Optional.empty();
     }
 
-    /** The delay by which this broker judges itself. */
+    /** The delay by which this broker rates itself. */
     long recentDelayMs() {
         return meanDelayMs(RECENT_SAMPLES);
     }
 
     /**
-     * The load by which peers judge this broker. Its delay rises as fast as {@link #recentDelayMs} but falls later, so
+     * The load by which peers rate this broker. Its delay rises as fast as {@link #recentDelayMs} but falls later, so
      * that the first broker to recover from a shared shortage does not look faster than the others.
      */
     GetLoadResponse report() {

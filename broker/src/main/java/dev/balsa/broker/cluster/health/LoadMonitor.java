@@ -125,7 +125,7 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
         probeLoops(nowMs);
         if (nowMs - verdict.atMs() >= SAMPLE_INTERVAL_MS) {
             sample(nowMs);
-            publish(judge(nowMs));
+            publish(evaluate(nowMs));
         }
     }
 
@@ -174,7 +174,7 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
         return latestMs;
     }
 
-    private Verdict judge(long nowMs) {
+    private Verdict evaluate(long nowMs) {
         long delayMs = meter.recentDelayMs();
         List<Integer> wanted = successors.takeWanted();
         peerLoads.poll(
