@@ -61,6 +61,10 @@ final class LoadMeter {
         return delaysRequests ? Optional.of(Slowness.REQUESTS) : Optional.empty();
     }
 
+    boolean hasPressure() {
+        return pressureMs > 0;
+    }
+
     /** The delay by which this broker rates itself. */
     long recentDelayMs() {
         return meanDelayMs(RECENT_SAMPLES);

@@ -108,9 +108,9 @@ public final class LoadMonitor implements HealthCheck, MetricSource {
         });
     }
 
-    /** Whether no stall needs the full rate of ticks. */
+    /** Whether no delay needs the full rate of ticks. Rare ticks see only a part of each stall. */
     public boolean isIdle() {
-        return !isProbeLate && !detector.hasRecentStalls();
+        return !isProbeLate && !detector.hasRecentStalls() && !meter.hasPressure();
     }
 
     /** Announces the next {@link #tick}. The time by which it is late counts as a stall. */
