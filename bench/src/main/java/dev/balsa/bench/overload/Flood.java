@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * schedule never waits for the brokers and an excess costs this JVM nothing. Thread-safe.
  */
 final class Flood implements AutoCloseable {
-    /** The number of unacknowledged records at which a producer is full. */
-    static final int MAX_PENDING = 10_000;
+    /** A producer is full at this many unacknowledged records per partition, on average: about two batches. */
+    static final int PENDING_PER_PARTITION = 32;
 
     private static final long TICK_NANOS = 5_000_000;
     private static final byte[] VALUE = new byte[100];
@@ -61,7 +61,7 @@ final class Flood implements AutoCloseable {
 
     /** Keeps this many producers full. */
     void saturate(int producers) {
-        offer(producers, MAX_PENDING * 1e9 / TICK_NANOS);
+        offer(producers, 1e9 / TICK_NANOS * PENDING_PER_PARTITION * partitions);
     }
 
     int pending() {
@@ -97,7 +97,7 @@ final class Flood implements AutoCloseable {
         void send(double records, long dueNanos) {
             double due = fraction + records;
             fraction = due % 1;
-            for (int left = Math.min((int) due, MAX_PENDING - pending.get()); left > 0; left--) {
+            for (int left = Math.min((int) due, PENDING_PER_PARTITION * partitions - pending.get()); left > 0; left--) {
                 pending.incrementAndGet();
                 partition = (partition + 1) % partitions;
                 try {

@@ -30,7 +30,7 @@ public final class Overload extends ClusterScenario {
     private static final String TOPIC = "flood";
 
     @Option(names = "--partitions", paramLabel = "N")
-    private int partitions = 300;
+    private int partitions = 100;
 
     @Option(
             names = "--batch-size",
@@ -93,7 +93,9 @@ public final class Overload extends ClusterScenario {
             Map<String, String> options = new HashMap<>(cluster.clientOptions(chosen));
             options.putAll(Map.of("batch.size", Integer.toString(batchBytes), "linger.ms", "5"));
             // A send never blocks, even if every pending record is a batch.
-            options.put("buffer.memory", Long.toString(Math.max(32L << 20, 2L * Flood.MAX_PENDING * batchBytes)));
+            options.put(
+                    "buffer.memory",
+                    Long.toString(Math.max(32L << 20, 2L * Flood.PENDING_PER_PARTITION * partitions * batchBytes)));
             try (Bystanders bystanders = new Bystanders(cluster, chosen);
                     Flood flood = new Flood(
                             Stream.generate(() -> chosen.producer(options))

@@ -19,11 +19,11 @@ class FloodTest {
 
     @Test
     void offersItsRateWithoutAcknowledgements() {
-        flood.offer(1, 250);
+        flood.offer(1, 50);
         for (int tick = 0; tick < 200; tick++) {
             flood.tick(0);
         }
-        assertEquals(250, first.held.size());
+        assertEquals(50, first.held.size());
         assertEquals(0, second.held.size());
     }
 
@@ -32,7 +32,7 @@ class FloodTest {
         flood.saturate(1);
         flood.tick(0);
         flood.tick(0);
-        assertEquals(Flood.MAX_PENDING, first.held.size());
+        assertEquals(3 * Flood.PENDING_PER_PARTITION, first.held.size());
 
         while (!first.held.isEmpty()) {
             first.held.remove().accept(new IOException("expired"));
@@ -40,7 +40,7 @@ class FloodTest {
         flood.offer(1, 200);
         flood.tick(0);
         assertEquals(1, first.held.size());
-        assertEquals(Flood.MAX_PENDING, flood.failures());
+        assertEquals(3 * Flood.PENDING_PER_PARTITION, flood.failures());
         assertEquals(0, flood.takeLatencies().getTotalCount());
     }
 
