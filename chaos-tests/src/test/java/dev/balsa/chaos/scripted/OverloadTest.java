@@ -8,11 +8,14 @@ import dev.balsa.chaos.workload.Flooder;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.GroupSubscription;
+import dev.balsa.raft.CampaignReason;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Overload slows the clients down and unseats no leader, but a broker that makes no progress is still replaced. */
@@ -37,6 +40,7 @@ class OverloadTest {
     }
 
     @Test
+    @Tag("full")
     void floodChangesNoLeaderAndRemovesNoGroupMember() {
         var groups = GroupServiceGrpc.newBlockingStub(cluster.via(1).channel());
         GroupHeartbeatRequest.Builder heartbeat = GroupHeartbeatRequest.newBuilder()
@@ -62,7 +66,29 @@ class OverloadTest {
 
         assertOverloaded(flood);
         assertEquals(0, elections());
-        assertAllPartitionsAcknowledge(flood, 10);
+        assertAllPartitionsAcknowledge(flood);
+    }
+
+    /** The busy broker may hand its leaderships over, but the others must not take them. */
+    @Test
+    @Tag("full")
+    void brokersWithSpareCpuSuspectNoBusyLeader() {
+        for (int producers = 0; producers < 3; producers++) {
+            floodSlowBrokers();
+        }
+        cluster.broker(1).removeCpuLimit();
+        cluster.broker(2).removeCpuLimit();
+        advanceSeconds(15);
+
+        List<CampaignReason> reasons = BROKERS.stream()
+                .flatMap(id -> IntStream.range(0, PARTITIONS)
+                        .mapToObj(each ->
+                                cluster.broker(id).replica(TOPIC + "-" + each).status()))
+                .filter(status -> status.self().equals(status.leader()) && status.term() > 1)
+                .map(status -> status.campaignReason())
+                .filter(reason -> reason != CampaignReason.SLOW_BROKER && reason != CampaignReason.NEW_PARTITION)
+                .toList();
+        assertEquals(0, reasons.size(), () -> "elections for " + EnumSet.copyOf(reasons));
     }
 
     @Test
@@ -77,10 +103,11 @@ class OverloadTest {
 
         assertOverloaded(flood);
         assertElectionsReplace(lost);
-        assertAllPartitionsAcknowledge(flood, 10);
+        assertAllPartitionsAcknowledge(flood);
     }
 
     @Test
+    @Tag("full")
     void returningBrokerCausesNoElection() {
         cluster.kill(3);
         advanceSeconds(5);
@@ -99,6 +126,7 @@ class OverloadTest {
     }
 
     @Test
+    @Tag("full")
     void leadersStayIfAllBrokersPauseAlike() {
         Flooder flood = floodSlowBrokers();
         for (int pauseMs : List.of(400, 900, 2_000, 4_000)) {
@@ -112,10 +140,11 @@ class OverloadTest {
         advanceSeconds(5);
 
         assertEquals(0, elections());
-        assertAllPartitionsAcknowledge(flood, 10);
+        assertAllPartitionsAcknowledge(flood);
     }
 
     @Test
+    @Tag("full")
     void leadersStayIfTheLinksAreSaturated() {
         BROKERS.forEach(from -> BROKERS.forEach(to -> cluster.limitRate(from, to, /* kilobitsPerSecond= */ 1_000)));
         Flooder flood = cluster.flood(TOPIC, PARTITIONS, /* recordsPerSecond= */ 2_000, /* recordBytes= */ 500);
@@ -123,7 +152,7 @@ class OverloadTest {
 
         assertOverloaded(flood);
         assertEquals(0, elections());
-        assertAllPartitionsAcknowledge(flood, 10);
+        assertAllPartitionsAcknowledge(flood);
     }
 
     @Test
@@ -132,6 +161,7 @@ class OverloadTest {
     }
 
     @Test
+    @Tag("full")
     void stalledDiskLosesItsLeaderships() {
         assertReplacedAfter(() -> cluster.broker(3).delaySyncs(Duration.ofHours(1)));
     }
@@ -147,7 +177,7 @@ class OverloadTest {
 
         assertElectionsReplace(lost);
         assertEquals(0, leaderships(3));
-        assertAllPartitionsAcknowledge(flood, 10);
+        assertAllPartitionsAcknowledge(flood);
     }
 
     private Flooder floodSlowBrokers() {
@@ -182,11 +212,11 @@ class OverloadTest {
         assertTrue(flood.acknowledged() < flood.offered() / 2, outcome);
     }
 
-    private void assertAllPartitionsAcknowledge(Flooder flood, int withinSeconds) {
+    private void assertAllPartitionsAcknowledge(Flooder flood) {
         long[] before =
                 IntStream.range(0, PARTITIONS).mapToLong(flood::acknowledged).toArray();
         List<Integer> waiting = IntStream.range(0, PARTITIONS).boxed().toList();
-        for (int seconds = 0; seconds < withinSeconds && !waiting.isEmpty(); seconds++) {
+        for (int seconds = 0; seconds < 10 && !waiting.isEmpty(); seconds++) {
             advanceSeconds(1);
             waiting = waiting.stream()
                     .filter(each -> flood.acknowledged(each) == before[each])
