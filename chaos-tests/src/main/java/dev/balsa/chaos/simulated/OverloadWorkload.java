@@ -84,7 +84,7 @@ final class OverloadWorkload implements Workload {
         coverage.count(Invariant.OVERLOAD, terms.size());
     }
 
-    /** Judges only the next term of each group, since a later one may follow a handover that has failed. */
+    /** Checks only the next term of each group, since a later one may follow a handover that has failed. */
     private void watchLeaders(Map<RaftGroupId, Integer> terms, long durationMs) {
         long endMs = cluster.world().nowMs() + durationMs;
         cluster.waiter().until(() -> {
