@@ -65,7 +65,7 @@ final class LoadSteps {
             trial.pause(stepSeconds / 3);
             steps.add(measure(label(load), stepSeconds));
         }
-        Period last = holdSeconds > 0 ? measure("Hold", holdSeconds) : steps.getLast();
+        Period last = holdSeconds > 0 ? hold(loads.getLast(), holdSeconds) : steps.getLast();
         trial.add("Goodput at the highest load, of the peak", last.goodput() / peak);
         offer(loads.getFirst());
         awaitLatencyOf(steps.getFirst());
@@ -85,6 +85,13 @@ final class LoadSteps {
         }
         offer(0);
         Await.until("the pending records", () -> flood.pending() == 0);
+    }
+
+    /** Offers a multiple of the peak, since a step may have exceeded the first estimate of the capacity. */
+    private Period hold(double load, double seconds) throws Exception {
+        flood.offer(producers(load), load * peak / producers(load));
+        trial.add("Hold" + OFFERED, load * peak);
+        return measure("Hold", seconds);
     }
 
     private void offer(double load) {
