@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * schedule never waits for the brokers and an excess costs this JVM nothing. Thread-safe.
  */
 final class Flood implements AutoCloseable {
-    /** A producer is full at this many unacknowledged records per partition, on average: about two batches. */
+    /** A producer is full at this many unacknowledged records per partition, on average: about four batches. */
     static final int PENDING_PER_PARTITION = 32;
 
     private static final long TICK_NANOS = 5_000_000;

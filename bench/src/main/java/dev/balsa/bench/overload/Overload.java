@@ -36,7 +36,7 @@ public final class Overload extends ClusterScenario {
             names = "--batch-size",
             paramLabel = "BYTES",
             description = "Small batches cost the brokers more than the producers.")
-    private int batchBytes = 2_048;
+    private int batchBytes = 1_024;
 
     @Option(
             names = "--client",
