@@ -73,11 +73,11 @@ class OverloadTest {
     @Test
     @Tag("full")
     void brokersWithSpareCpuSuspectNoBusyLeader() {
+        // With less, the 512 writes that an idle broker admits at once would block its loop for an election timeout.
+        cluster.broker(3).limitCpu(5);
         for (int producers = 0; producers < 3; producers++) {
-            floodSlowBrokers();
+            cluster.flood(TOPIC, PARTITIONS, RECORDS_PER_SECOND, /* recordBytes= */ 100);
         }
-        cluster.broker(1).removeCpuLimit();
-        cluster.broker(2).removeCpuLimit();
         advanceSeconds(15);
 
         List<CampaignReason> reasons = BROKERS.stream()
