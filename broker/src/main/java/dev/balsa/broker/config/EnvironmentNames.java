@@ -25,6 +25,7 @@ final class EnvironmentNames {
             "MEMORY",
             "PASSWORD",
             "PROFILE",
+            "REPLICA_LOG_LEVEL",
             "STATE");
     /** Variables that Kubernetes sets for each service in the namespace, such as balsa-broker. */
     private static final Pattern SERVICE_LINK = Pattern.compile(".*_(PORT(_.*)?|SERVICE_HOST)");
