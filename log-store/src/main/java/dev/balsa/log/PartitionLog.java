@@ -70,7 +70,7 @@ public interface PartitionLog extends GroupLog {
      */
     void setServesReaders(boolean enabled);
 
-    /** Sets whether this replica leads only while no other can, like one on a slow disk (default false). */
+    /** Sets whether this replica leads only while no other can (default false). */
     void setYieldsLeadership(boolean enabled);
 
     /** Sets how long the log accepts data entries on a full disk (default {@link SpacePriority#NORMAL}). */

@@ -423,6 +423,11 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
+    public boolean yieldsLeadership() {
+        return yieldsLeadership;
+    }
+
+    @Override
     public void setYieldsLeadership(boolean enabled) {
         yieldsLeadership = enabled;
     }

@@ -77,9 +77,11 @@ final class DiskStateMonitor {
         }
     }
 
-    /** Slowness is left to the application, which knows whether another broker is faster. */
-    private static boolean needsTransfer(DiskState disk) {
-        return disk.isFull() || disk.isCorrupt();
+    /** Mere slowness is left to the application, which knows whether another broker is faster. */
+    private boolean needsTransfer(DiskState disk) {
+        return disk.isFull()
+                || disk.isCorrupt()
+                || (disk.isSlow() && group.log().yieldsLeadership());
     }
 
     /** As leader, the core cannot replicate from entries that were corrupt at startup until it knows their terms. */

@@ -30,6 +30,11 @@ public interface GroupLog {
         return false;
     }
 
+    /** Whether this replica leads only while no other can. Its {@link #diskState} is then slow. */
+    default boolean yieldsLeadership() {
+        return false;
+    }
+
     /** The current disk state. Polled frequently. */
     default DiskState diskState() {
         return DiskState.HEALTHY;

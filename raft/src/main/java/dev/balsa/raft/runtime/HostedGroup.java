@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class HostedGroup implements RaftGroup {
     private static final Input TICK = new Input.Tick();
     private static final Input PERMIT = new Input.Permit();
+    private static final int PRIORITIZE_BYTES = 128;
+    private static final long PRIORITIZE_INTERVAL_NANOS = 2_000_000_000L;
     private static final System.Logger LOG = System.getLogger(HostedGroup.class.getName());
 
     private final GroupLoop loop;
@@ -69,6 +71,7 @@ final class HostedGroup implements RaftGroup {
 
     private boolean isStopping;
     private boolean isQuiescent;
+    private volatile OptionalLong prioritizedNanos = OptionalLong.empty();
 
     HostedGroup(
             GroupLoop loop,
@@ -332,6 +335,15 @@ final class HostedGroup implements RaftGroup {
     /** Thread-safe. Does not wake the listener, since every broker heartbeat calls it. */
     void addObserver(ReplicaId replica) {
         loop.execute(() -> greetIfUnknown(replica));
+    }
+
+    /** Thread-safe. During a failover, clients ask for thousands of groups again and again. */
+    void prioritize(long nowNanos) {
+        OptionalLong last = prioritizedNanos;
+        if ((last.isEmpty() || nowNanos - last.getAsLong() >= PRIORITIZE_INTERVAL_NANOS)
+                && offer(PRIORITIZE_BYTES, this::onClientWaiting)) {
+            prioritizedNanos = OptionalLong.of(nowNanos);
+        }
     }
 
     private void greetIfUnknown(ReplicaId replica) {

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Distributes a broker's Raft groups over a few event loops. A group never changes its loop. */
 public final class MultiRaftHost implements RaftHost {
-    private static final int PRIORITIZE_BYTES = 128;
-
     private final HostDependencies dependencies;
     private final List<GroupLoop> loops = new ArrayList<>();
     private final List<LoopDriver> drivers = new ArrayList<>();
@@ -251,12 +249,12 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /**
-     * Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; skipped if the loop is overloaded.
+     * Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; frequent calls are merged.
      */
     public void prioritize(RaftGroupId id) {
         HostedGroup group = groups.get(id);
         if (group != null) {
-            group.offer(PRIORITIZE_BYTES, group::onClientWaiting);
+            group.prioritize(dependencies.clock().nanos());
         }
     }
 
