@@ -59,6 +59,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private int unwrittenResponses;
     private long lastProgressNanos = System.nanoTime();
     private boolean retryScheduled;
+    private boolean advanceScheduled;
     private boolean advancing;
     private boolean disconnected;
     private boolean discarding;
@@ -160,6 +161,19 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Lets the pipelined requests that complete together share one write to the socket. */
+    private void advanceSoon() {
+        if (running.size() <= 1) {
+            advance();
+        } else if (!advanceScheduled) {
+            advanceScheduled = true;
+            context.loop().execute(() -> {
+                advanceScheduled = false;
+                advance();
+            });
+        }
+    }
+
     private void advance() {
         // A write that completes at once calls back into this method.
         if (advancing) {
@@ -240,7 +254,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             }
             running.add(next);
             runningBytes += next.sizeBytes();
-            next.start(this::advance);
+            next.start(this::advanceSoon);
         }
     }
 

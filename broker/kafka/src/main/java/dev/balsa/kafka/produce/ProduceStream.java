@@ -61,6 +61,10 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
 
     private long nextId;
     private boolean permitted;
+
+    /** The event loop's thread, while it submits requests. */
+    private volatile @Nullable Thread submitter;
+
     private @Nullable Throwable failure;
 
     ProduceStream(ProduceApi api, KafkaConnection connection) {
@@ -80,8 +84,10 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
     }
 
     private void submitQueued() {
+        submitter = Thread.currentThread();
         while (permitted && !queued.isEmpty()) {
             Pending next = queued.remove();
+            permitted = false;
             try {
                 if (ClientSoftware.of(connection).recoversFromUnknownProducer()) {
                     session.submit(next.id, next.request, null);
@@ -89,11 +95,12 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
                     submitAcceptingUnknownProducers(next);
                 }
                 submitted.put(next.id, next);
-                permitted = false;
             } catch (FailureException | RuntimeException e) {
+                permitted = true;
                 next.done.completeExceptionally(e);
             }
         }
+        submitter = null;
     }
 
     /**
@@ -136,6 +143,11 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
 
     @Override
     public void requestNext() {
+        if (Thread.currentThread().equals(submitter)) {
+            // A task would let Raft run between the requests of one read, and replicate and sync each of them alone.
+            permitted = true;
+            return;
+        }
         connection.loop().execute(() -> {
             permitted = true;
             submitQueued();
