@@ -267,6 +267,21 @@ class IdempotenceTest {
     }
 
     @Test
+    void slowlyGrowingStateIsSavedRarelyButSoonAfterTheLastWrite() {
+        fixture.group.leadReady(1);
+        fixture.group.tick(fixture.clock);
+        for (int second = 1; second <= 40; second++) {
+            if (second <= 33) {
+                produce(second - 1, 1);
+                fixture.group.commitAll();
+            }
+            fixture.clock.advanceMs(1_000);
+            fixture.group.tick(fixture.clock);
+            assertEquals(second < 30 ? 0 : second < 37 ? 1 : 2, fixture.states.saves(), "after " + second + " s");
+        }
+    }
+
+    @Test
     void stateSurvivesARestartWithoutReadingTheWholeLog() {
         fixture.group.leadReady(1);
         for (int i = 0; i < 10; i++) {

@@ -147,6 +147,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         this.segmentWriter = new SegmentWriter(
                 new SegmentCallbacks(checkpoints),
                 reserve::isReadOnly,
+                tailBytes::sum,
                 settings.maxDirtyBytes(),
                 settings.maxDirectBytes());
         this.syncs = new SyncGauge(clock);

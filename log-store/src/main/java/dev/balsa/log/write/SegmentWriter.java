@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Moves committed, locally durable entries from memory to segments. Writes are batched and need no immediate fsync,
@@ -25,6 +26,14 @@ public final class SegmentWriter {
     private static final long IDLE_NANOS = 1_000_000_000L;
     /** A group with this many bytes in memory triggers a round immediately. */
     static final long URGENT_BYTES = 128 << 10;
+
+    /** While little data waits, each write of a round delays the next round by this time. */
+    private static final long NANOS_PER_WRITE = 5_000_000L;
+
+    private static final long MAX_DELAY_NANOS = 4_000_000_000L;
+
+    /** With this many bytes in memory, in all groups, rounds are not delayed. */
+    private static final long MAX_DELAYED_BYTES = 2 << 20;
 
     private static final long BATCH_BYTES = 1 << 20;
     /**
@@ -50,21 +59,30 @@ public final class SegmentWriter {
 
     private final Callbacks callbacks;
     private final BooleanSupplier readOnly;
+    private final LongSupplier tailBytes;
     private final WritebackLimiter writeback;
     private final long maxDirectBytes;
     private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
     private volatile boolean urgent;
     private volatile boolean isIdle;
     private long nextRoundNanos;
+    private long delayNanos;
     private long storedBatches;
     private long rounds;
 
     /**
      * @param readOnly whether the disk is full
+     * @param tailBytes the size of all entries that are not in segments
      */
-    public SegmentWriter(Callbacks callbacks, BooleanSupplier readOnly, long maxDirtyBytes, long maxDirectBytes) {
+    public SegmentWriter(
+            Callbacks callbacks,
+            BooleanSupplier readOnly,
+            LongSupplier tailBytes,
+            long maxDirtyBytes,
+            long maxDirectBytes) {
         this.callbacks = callbacks;
         this.readOnly = readOnly;
+        this.tailBytes = tailBytes;
         this.writeback = new WritebackLimiter(maxDirtyBytes);
         this.maxDirectBytes = maxDirectBytes;
     }
@@ -74,7 +92,7 @@ public final class SegmentWriter {
         if (!group.awaitsStore.get() && group.awaitsStore.compareAndSet(false, true)) {
             waiting.add(group);
         }
-        if (!urgent && group.tail().bytes() >= URGENT_BYTES) {
+        if (!urgent && (group.tail().bytes() >= URGENT_BYTES || group.pendingReset() != null)) {
             urgent = true;
             return true;
         }
@@ -116,10 +134,20 @@ public final class SegmentWriter {
         if (wait > 0 && wait <= ROUND_NANOS && !urgent) {
             return wait;
         }
+        if (wait <= 0 && ROUND_NANOS - wait < delayNanos && mayDelay()) {
+            return ROUND_NANOS;
+        }
         urgent = false;
         nextRoundNanos = nowNanos + ROUND_NANOS;
+        long batchesBefore = storedBatches;
         storeAll();
+        delayNanos = Math.min(MAX_DELAY_NANOS, (storedBatches - batchesBefore) * NANOS_PER_WRITE);
         return ROUND_NANOS;
+    }
+
+    /** Small batches for many groups would otherwise cost a system call each. */
+    private boolean mayDelay() {
+        return !urgent && tailBytes.getAsLong() < MAX_DELAYED_BYTES && !isReadOnly();
     }
 
     /** Stores the eligible entries of all queued groups. */

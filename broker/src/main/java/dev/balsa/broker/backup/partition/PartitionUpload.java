@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionUpload {
     /** Committed entries reach the segments within milliseconds, unless the replica or its disk has stopped. */
-    private static final int MAX_WAITS_FOR_SEGMENTS = 2_000;
+    private static final int MAX_WAITS_FOR_SEGMENTS = 3_000;
 
     /**
      * The outcome of a step. A step that has timed out may still be running, so steps leave all changes to {@code

@@ -13,7 +13,8 @@ import java.util.concurrent.TimeUnit;
  * @param producerExpiryMs inactivity after which a producer expires, in entry append time
  * @param maxFetchWaiters long polls and subscriptions waiting for a commit; the budgets of their listeners
  *     usually end first
- * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}
+ * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}; up to
+ *     six times later while a few entries keep arriving
  */
 public record PartitionSettings(
         int maxQueuedBytes,

@@ -14,6 +14,11 @@ import org.jspecify.annotations.Nullable;
  * evicts producers when the broker's budget is exceeded, and removes expired ones. Event loop only, unless noted.
  */
 public final class PartitionStateSaver {
+    /** Replaying fewer entries after a crash costs less than saving them in every interval. */
+    private static final int FEW_ENTRIES = 64;
+
+    private static final int MAX_DEFERRED_INTERVALS = 6;
+
     private final RaftGroupId group;
     private final PartitionState state;
     private final CommittedProducers producers;
@@ -25,6 +30,7 @@ public final class PartitionStateSaver {
     private boolean hasTicked;
     private long tickNanos;
     private long savedNanos;
+    private long appliedNanos;
     private volatile boolean saving;
     private boolean isSaveDue;
     private boolean isHalted;
@@ -108,6 +114,7 @@ public final class PartitionStateSaver {
     }
 
     public void onApplied(PartitionSettings settings) {
+        appliedNanos = tickNanos;
         if (state.appliedIndex() - savedIndex >= settings.saveEveryEntries()) {
             save();
         }
@@ -120,8 +127,11 @@ public final class PartitionStateSaver {
             // Delay the first save, or thousands of partitions would all write right after startup.
             hasTicked = true;
             savedNanos = nowNanos;
+            appliedNanos = nowNanos;
         }
-        if (nowNanos - savedNanos >= settings.saveEveryNanos()) {
+        boolean isGrowingSlowly =
+                nowNanos - appliedNanos < settings.saveEveryNanos() && state.appliedIndex() - savedIndex < FEW_ENTRIES;
+        if ((nowNanos - savedNanos) / (isGrowingSlowly ? MAX_DEFERRED_INTERVALS : 1) >= settings.saveEveryNanos()) {
             save();
         }
     }
