@@ -55,8 +55,9 @@ public final class PeerListeners {
                         MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
-                .executor(executor)
-                .callExecutor(new NonBlockingOnEventLoop())
+                // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
+                .directExecutor()
+                .callExecutor(new NonBlockingOnEventLoop(executor))
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(settings.inboundMaxBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
@@ -67,14 +68,14 @@ public final class PeerListeners {
                 .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static final class NonBlockingOnEventLoop implements ServerCallExecutorSupplier {
+    private record NonBlockingOnEventLoop(Executor others) implements ServerCallExecutorSupplier {
         private static final String RAFT_STREAM_METHOD =
                 PeerServiceGrpc.getConnectMethod().getFullMethodName();
         private static final String HEARTBEAT_METHOD =
                 ControllerServiceGrpc.getBrokerHeartbeatMethod().getFullMethodName();
 
         @Override
-        public <ReqT, RespT> @Nullable Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
+        public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
             MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
             boolean isNonBlocking = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
                     || method.getFullMethodName().equals(HEARTBEAT_METHOD)
@@ -84,7 +85,7 @@ public final class PeerListeners {
                     || DataPathMethod.isMarked(method)
                     || ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
-            return isNonBlocking ? Runnable::run : null;
+            return isNonBlocking ? Runnable::run : others;
         }
     }
 }
