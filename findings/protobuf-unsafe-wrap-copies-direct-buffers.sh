@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # In protobuf-java 4.36.2, UnsafeByteOperations.unsafeWrap(ByteBuffer) copies a direct or read-only buffer into a new array.
 # Version 3.25.5 shares the memory of every buffer. A gRPC server that reads files into direct buffers in order to save a copy
-# therefore allocates every byte that it sends. Balsa copies fetched batches into pooled arrays instead (BatchCopies).
+# therefore allocates every byte that it sends. Balsa serializes fetched batches itself instead (SplicedMessage).
 #
 # Output seen:
 #   3.25.5: heap shared, read-only shared, direct shared

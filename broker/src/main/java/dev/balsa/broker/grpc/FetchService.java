@@ -29,6 +29,10 @@ import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +45,7 @@ import java.util.function.Consumer;
  * Adapts {@link FetchApi} to gRPC. Handlers run on network threads. gRPC serializes a response before {@code
  * onNext} returns, so fetched records are released right after that call.
  */
-final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
+final class FetchService implements BindableService {
     private static final int MAX_SUBSCRIBE_BYTES = 1 << 20;
     private static final int MAX_INLINE_BYTES = 32 << 10;
     private static final int MAX_INLINE_PARTITIONS = 16;
@@ -52,7 +56,6 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final PeerCalls peers;
 
     private final FairExecutor responses;
-    private final BatchCopies.Pool arrays = new BatchCopies.Pool();
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
     FetchService(BrokerIdentity identity, FetchApi api, ReplicaSelector selector, PeerCalls peers, Executor executor) {
         this.identity = identity;
@@ -64,7 +67,24 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     @Override
-    public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
+    public ServerServiceDefinition bindService() {
+        var fetch = SplicedMessage.asResponseOf(FetchServiceGrpc.getFetchMethod());
+        var subscribe = SplicedMessage.asResponseOf(FetchServiceGrpc.getSubscribeMethod());
+        var listOffsets = FetchServiceGrpc.getListOffsetsMethod();
+        ServiceDescriptor descriptor = ServiceDescriptor.newBuilder(FetchServiceGrpc.SERVICE_NAME)
+                .setSchemaDescriptor(FetchServiceGrpc.getServiceDescriptor().getSchemaDescriptor())
+                .addMethod(fetch)
+                .addMethod(subscribe)
+                .addMethod(listOffsets)
+                .build();
+        return ServerServiceDefinition.builder(descriptor)
+                .addMethod(fetch, ServerCalls.asyncUnaryCall(this::fetch))
+                .addMethod(subscribe, ServerCalls.asyncServerStreamingCall(this::subscribe))
+                .addMethod(listOffsets, ServerCalls.asyncUnaryCall(this::listOffsets))
+                .build();
+    }
+
+    private void fetch(FetchRequest request, StreamObserver<SplicedMessage> observer) {
         GrpcCall call = new GrpcCall(observer);
         try {
             identity.checkCluster(request.getClusterId());
@@ -72,11 +92,9 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             FetchApi.Request fetch = request(request);
             Consumer<FetchApi.Response> send = results -> {
                 if (!call.isCancelled()) {
-                    try (BatchCopies copies = new BatchCopies(arrays)) {
-                        FetchResponse response = response(call, fetch, results, encoded, copies);
-                        call.setStalled(true);
-                        observer.onNext(response);
-                    }
+                    SplicedMessage response = response(call, fetch, results, encoded);
+                    call.setStalled(true);
+                    observer.onNext(response);
                     observer.onCompleted();
                 }
                 results.release();
@@ -99,8 +117,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return response.results().size() <= MAX_INLINE_PARTITIONS && response.sizeBytes() <= MAX_INLINE_BYTES;
     }
 
-    @Override
-    public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> observer) {
+    private void subscribe(SubscribeRequest request, StreamObserver<SplicedMessage> observer) {
         GrpcCall call = new GrpcCall(observer);
         try {
             identity.checkCluster(request.getClusterId());
@@ -113,18 +130,18 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     request.getUntilEnd(),
                     isolation(request.getIsolationLevel()));
             FetchApi.Subscriber subscriber = (records, fromOffset) -> {
-                try (BatchCopies copies = new BatchCopies(arrays)) {
+                try {
                     boolean isKeepAlive = records.batches().isEmpty();
                     FetchedData data = encoded || isKeepAlive
-                            ? encoded(records, copies)
+                            ? withoutBatches(records)
                             : decoded(
                                     records,
                                     fromOffset,
                                     MAX_SUBSCRIBE_BYTES,
                                     new RecordDecoder(call.memory(), MAX_SUBSCRIBE_BYTES));
                     if (isKeepAlive || data.getNextOffset() > fromOffset) {
-                        observer.onNext(
-                                SubscribeResponse.newBuilder().setData(data).build());
+                        observer.onNext(new SplicedMessage()
+                                .add(SubscribeResponse.DATA_FIELD_NUMBER, spliced(data, records, encoded)));
                     }
                     return data.getNextOffset();
                 } finally {
@@ -137,8 +154,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         }
     }
 
-    @Override
-    public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
+    private void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
         GrpcCall.serve(observer, call -> {
             identity.checkCluster(request.getClusterId());
             List<FetchApi.OffsetQuery> queries = new ArrayList<>();
@@ -250,19 +266,20 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         };
     }
 
-    private static FetchResponse response(
-            GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded, BatchCopies copies) {
-        FetchResponse.Builder response = FetchResponse.newBuilder().setSessionId(fetched.sessionId());
+    private static SplicedMessage response(
+            GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded) {
+        SplicedMessage response = new SplicedMessage();
         List<Result<FetchedRecords>> results = fetched.results();
         RecordDecoder decoder = new RecordDecoder(call.memory(), fetch.maxBytes());
         for (int i = 0; i < results.size(); i++) {
             FetchApi.Partition requested = fetched.partitions().get(i);
             FetchedPartition.Builder partition =
                     FetchedPartition.newBuilder().setTarget(CommonMessages.target(requested.id()));
+            SplicedMessage result;
             try {
                 FetchedRecords records = results.get(i).orThrow();
                 FetchedData data = encoded
-                        ? encoded(records, copies)
+                        ? withoutBatches(records)
                         : decoded(records, requested.offset(), requested.maxBytes(), decoder);
                 if (!encoded
                         && decoder.isEmpty()
@@ -270,19 +287,41 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                         && data.getNextOffset() == requested.offset()) {
                     throw FetchApi.responseMemoryExhausted().toException();
                 }
-                partition.setData(data);
+                result = new SplicedMessage()
+                        .addAll(partition.build())
+                        .add(FetchedPartition.DATA_FIELD_NUMBER, spliced(data, records, encoded));
             } catch (FailureException e) {
-                partition.setError(CommonMessages.toPartitionError(e.failure()));
+                result = new SplicedMessage()
+                        .addAll(partition
+                                .setError(CommonMessages.toPartitionError(e.failure()))
+                                .build());
             }
-            response.addPartitions(partition);
+            response.add(FetchResponse.PARTITIONS_FIELD_NUMBER, result);
         }
-        return response.build();
+        return response.addAll(
+                FetchResponse.newBuilder().setSessionId(fetched.sessionId()).build());
     }
 
-    private static FetchedData encoded(FetchedRecords records, BatchCopies copies) {
-        FetchedData.Builder data = bounds(records);
-        records.batches().forEach(batch -> data.addEncodedBatches(copies.of(batch)));
-        return data.setNextOffset(records.nextOffset()).build();
+    private static FetchedData withoutBatches(FetchedRecords records) {
+        return bounds(records).setNextOffset(records.nextOffset()).build();
+    }
+
+    private static SplicedMessage spliced(FetchedData data, FetchedRecords records, boolean encoded) {
+        if (!encoded) {
+            return new SplicedMessage().addAll(data);
+        }
+        SplicedMessage message = new SplicedMessage()
+                .addAll(FetchedData.newBuilder()
+                        .setHighWatermark(data.getHighWatermark())
+                        .setLogStartOffset(data.getLogStartOffset())
+                        .setLeaderEpoch(data.getLeaderEpoch())
+                        .build());
+        records.batches().forEach(batch -> message.add(FetchedData.ENCODED_BATCHES_FIELD_NUMBER, batch));
+        return message.addAll(data.toBuilder()
+                .clearHighWatermark()
+                .clearLogStartOffset()
+                .clearLeaderEpoch()
+                .build());
     }
 
     private static FetchedData decoded(FetchedRecords records, long fromOffset, int maxBytes, RecordDecoder decoder)

@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import io.grpc.Context;
@@ -28,7 +29,7 @@ public final class LocalCall {
     /** The last event. */
     public record End(Status status, Metadata trailers) implements Event {}
 
-    private final ServerMethodDefinition<InputStream, MessageLite> method;
+    private final ServerMethodDefinition<InputStream, Object> method;
     private final CallTracer tracer;
     private final Consumer<Status> onClose;
     private final Consumer<Event> events;
@@ -42,7 +43,7 @@ public final class LocalCall {
     LocalCall(
             ServerMethodDefinition<?, ?> method, CallTracer tracer, Consumer<Event> events, Consumer<Status> onClose) {
         this.events = events;
-        this.method = (ServerMethodDefinition<InputStream, MessageLite>) method;
+        this.method = (ServerMethodDefinition<InputStream, Object>) method;
         this.tracer = tracer;
         this.onClose = onClose;
         tracer.setStalled(true);
@@ -91,7 +92,7 @@ public final class LocalCall {
         }
     }
 
-    private final class Responder extends ServerCall<InputStream, MessageLite> {
+    private final class Responder extends ServerCall<InputStream, Object> {
         @Override
         public void request(int messages) {}
 
@@ -100,9 +101,12 @@ public final class LocalCall {
 
         /** Serializes at once, since the message may refer to buffers that the service then reuses. */
         @Override
-        public void sendMessage(MessageLite message) {
+        public void sendMessage(Object message) {
             unwritten.incrementAndGet();
-            events.accept(new Reply(message.toByteString()));
+            events.accept(new Reply(
+                    message instanceof SplicedMessage spliced
+                            ? UnsafeByteOperations.unsafeWrap(spliced.toByteArray())
+                            : ((MessageLite) message).toByteString()));
         }
 
         @Override
@@ -122,7 +126,7 @@ public final class LocalCall {
         }
 
         @Override
-        public MethodDescriptor<InputStream, MessageLite> getMethodDescriptor() {
+        public MethodDescriptor<InputStream, Object> getMethodDescriptor() {
             return method.getMethodDescriptor();
         }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -179,6 +180,27 @@ class FetchServiceTest {
         assertFalse(call.isClosed());
         append(Batches.plain("c"));
         assertEquals(List.of("0 a", "1 b", "2 c"), values(data(call)));
+    }
+
+    @Test
+    void readsAreShortWhileMemoryIsScarce() throws IOException {
+        ClientMemory memory = ClientMemory.of(1 << 20, 12 << 20, 1 << 20);
+        try (GrpcFixture small = new GrpcFixture(new ReplicaFixture(), memory)) {
+            small.world.group.leadReady(1);
+            for (int i = 0; i < 3; i++) {
+                append(small.world, Batches.plain("a".repeat(600_000)));
+            }
+            FetchRequest.Builder request =
+                    request(0).setFormat(RecordFormat.RECORD_FORMAT_ENCODED).setMaxBytes(4 << 20);
+            request.getPartitionsBuilder(0).setMaxBytes(4 << 20);
+            for (int expectedBatches : new int[] {3, 1}) {
+                RecordedCall<FetchRequest, FetchResponse> call = new RecordedCall<>();
+                FetchServiceGrpc.newStub(small.channel).fetch(request.build(), call);
+                small.world.group.run();
+                assertEquals(expectedBatches, data(call).getEncodedBatchesCount());
+                assertTrue(memory.responses().tryAcquire(new ByteBudget.Share(), 5 << 20));
+            }
+        }
     }
 
     @Test

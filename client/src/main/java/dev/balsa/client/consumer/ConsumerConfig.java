@@ -181,7 +181,8 @@ public final class ConsumerConfig {
                         MAX_PARTITION_FETCH_BYTES_CONFIG,
                         1 << 20,
                         0,
-                        "maximum bytes per partition in a fetch response; a single batch may be larger"),
+                        "maximum bytes per partition in a fetch response; a single batch may be larger. Unless it is"
+                                + " set, a consumer with few partitions raises it to at most 4 MiB"),
                 label(
                         CLIENT_RACK_CONFIG,
                         "read from a replica with this broker.rack, even if it is a follower; empty: from leaders"),

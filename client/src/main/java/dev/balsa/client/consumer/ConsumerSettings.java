@@ -29,6 +29,7 @@ record ConsumerSettings(
         int fetchMaxWaitMs,
         int fetchMaxBytes,
         int partitionMaxBytes,
+        boolean isPartitionMaxSet,
         OffsetReset reset,
         IsolationLevel isolation,
         boolean checkCrcs,
@@ -77,6 +78,7 @@ record ConsumerSettings(
                 Math.min(MAX_WAIT_MS, waitMs),
                 Math.max(1, values.intValue(ConsumerConfig.FETCH_MAX_BYTES_CONFIG)),
                 Math.max(1, values.intValue(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG)),
+                values.isSet(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG),
                 OffsetReset.parse(
                         ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, values.text(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG)),
                 IsolationLevel.valueOf(
@@ -87,6 +89,16 @@ record ConsumerSettings(
                 timeMs(values, ConsumerConfig.RETRY_BACKOFF_MS_CONFIG),
                 timeMs(values, ConsumerConfig.RETRY_BACKOFF_MAX_MS_CONFIG),
                 timeMs(values, ConsumerConfig.METADATA_MAX_AGE_CONFIG));
+    }
+
+    /**
+     * Returns the bytes to fetch per partition. A broker spends more on a request than on its bytes, so the default
+     * grows as long as two fetches of every partition fit into {@code fetch.max.bytes}.
+     */
+    int partitionFetchBytes(int assignedPartitions) {
+        return isPartitionMaxSet
+                ? partitionMaxBytes
+                : Math.max(partitionMaxBytes, fetchMaxBytes / 2 / assignedPartitions);
     }
 
     private static @Nullable MemberOptions member(OptionValues values, String clientId, Logger log) {

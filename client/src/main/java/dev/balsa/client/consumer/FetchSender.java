@@ -157,7 +157,10 @@ final class FetchSender {
                     .setTarget(PartitionMessages.toProto(partition.partition()))
                     .setTopicId(partition.topicId())
                     .setOffset(partition.nextFetchOffset())
-                    .setMaxBytes(Math.min(maxBytes, context.settings().partitionMaxBytes())));
+                    .setMaxBytes(Math.min(
+                            maxBytes,
+                            context.settings()
+                                    .partitionFetchBytes(assigned.all().size()))));
         }
         if (partitions.size() == MAX_REQUEST_PARTITIONS) {
             // Partitions that find no free request slot go first next time.

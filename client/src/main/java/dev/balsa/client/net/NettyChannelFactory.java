@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates TCP channels. */
 public final class NettyChannelFactory implements ChannelFactory {
-    /** The default of 1 MiB throttles a stream of 256 KiB frames. */
-    private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
+    /** Twice the largest fetch response, so that a broker sends one without waiting for a window update. */
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
     /** 256 KiB per read. Netty's 64 KiB limit would take four times as many system calls for a large response. */
     private static final int MAX_FRAMES_PER_READ = 16;

@@ -130,6 +130,14 @@ class KafkaOptionsTest {
         return given;
     }
 
+    @Test
+    void onlyTheDefaultFetchSizeGrowsForFewPartitions() {
+        assertEquals(5 << 20, ours(given("client.id", "c")).partitionFetchBytes(5));
+        assertEquals(1 << 20, ours(given("client.id", "c")).partitionFetchBytes(100));
+        assertEquals(
+                1 << 20, ours(given("max.partition.fetch.bytes", "1048576")).partitionFetchBytes(5));
+    }
+
     private static ConsumerSettings ours(Map<String, Object> given) {
         return ConsumerSettings.of(
                 ConsumerConfig.TABLE.read(given), "consumer-1", LoggerFactory.getLogger(KafkaOptionsTest.class));

@@ -17,6 +17,9 @@ import java.util.function.LongConsumer;
 final class ReadRound {
     /** Memory is reserved after a read, so this bounds the work wasted when the reservations fail. */
     private static final int MAX_BYTES_IN_FLIGHT = 4 << 20;
+    /** The limit per partition while response memory is scarce, so that more clients can share it. */
+    private static final int SCARCE_READ_BYTES = 1 << 20;
+
     /** Bounds the work on aborted and unused batches. The remaining partitions are returned empty. */
     private static final int MAX_DISCARDED_BYTES = 16 << 20;
     /** Counts the partitions that have records, since each may take a place in the queue of the cold-read pool. */
@@ -45,6 +48,7 @@ final class ReadRound {
     private final FetchApi.Request request;
     private final List<PartitionRead> reads;
     private final int maxResponseBytes;
+    private final int maxReadBytes;
     private final boolean stopsWhenFull;
     private final LongConsumer done;
 
@@ -70,6 +74,9 @@ final class ReadRound {
         this.request = request;
         this.reads = reads.stream().filter(read -> read.failure == null).toList();
         this.maxResponseBytes = maxResponseBytes;
+        this.maxReadBytes = context.memory().isResponseMemoryScarce() && request.minBytes() <= 1
+                ? SCARCE_READ_BYTES
+                : MAX_BYTES_IN_FLIGHT;
         this.stopsWhenFull = stopsWhenFull;
         this.done = done;
     }
@@ -129,7 +136,7 @@ final class ReadRound {
     }
 
     private int maxBytes(PartitionRead read) {
-        return (int) Math.min(Math.min(read.request.maxBytes(), MAX_BYTES_IN_FLIGHT), remainingBytes());
+        return (int) Math.min(Math.min(read.request.maxBytes(), maxReadBytes), remainingBytes());
     }
 
     /** The first batch is returned whatever its size, so that the consumer makes progress. */

@@ -116,6 +116,11 @@ public final class MemoryAccount implements AutoCloseable {
         return reserved;
     }
 
+    /** Whether large responses could keep other clients from reading. */
+    public boolean isResponseMemoryScarce() {
+        return memory.responses().isScarce();
+    }
+
     /**
      * Raises the reservation for fetched records to a total, if it is lower. The total counts as one acquisition, so
      * that a connection without other responses can use all free memory.
