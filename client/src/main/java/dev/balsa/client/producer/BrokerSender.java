@@ -25,7 +25,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,7 +60,7 @@ final class BrokerSender implements ProduceStream.Listener {
     private final Deque<PartitionSender> queue = new ArrayDeque<>();
     private final Map<Long, SentRequest> requests = new LinkedHashMap<>();
     private final Set<PartitionSender> owners = new LinkedHashSet<>();
-    private final SequencedSet<PartitionSender> awaitingBudget = new LinkedHashSet<>();
+    private final Set<PartitionSender> awaitingBudget = new LinkedHashSet<>();
     private final RetryBudget retryBudget;
 
     private @Nullable ManagedChannel channel;
@@ -97,10 +96,12 @@ final class BrokerSender implements ProduceStream.Listener {
     /** Sends as many requests as the limits allow. Returns the next wakeup time. */
     long sendPending(long nowMs) {
         while (!awaitingBudget.isEmpty()) {
-            if (!awaitingBudget.getFirst().needsRetryBudget()) {
-                awaitingBudget.removeFirst();
+            PartitionSender first = awaitingBudget.iterator().next();
+            if (!first.needsRetryBudget()) {
+                awaitingBudget.remove(first);
             } else if (retryBudget.tryAcquire(nowMs)) {
-                awaitingBudget.removeFirst().onRetryAllowed(nowMs);
+                awaitingBudget.remove(first);
+                first.onRetryAllowed(nowMs);
             } else {
                 break;
             }
