@@ -134,9 +134,8 @@ final class LeaderRole implements RoleState {
             out.mark("leader-without-majority-resigns");
             return FollowerRole.afterStepDown(state, CampaignReason.QUORUM_LOST);
         }
-        if (reads.isEmpty() && state.commitIndex() == state.log.lastIndex()) {
-            stalls.onProgress();
-        } else if (stalls.isGroupStuck()) {
+        stalls.onTick(!reads.isEmpty());
+        if (stalls.isGroupStuck()) {
             out.mark("stuck-leader-resigns");
             return FollowerRole.afterStepDown(state, CampaignReason.QUORUM_LOST);
         }

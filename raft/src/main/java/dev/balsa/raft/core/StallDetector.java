@@ -25,15 +25,27 @@ final class StallDetector {
     private long overtakenTick;
     private long progressTick;
 
+    /** The last tick with a commit or without uncommitted entries. Unlike {@link #progressTick}, it ignores reads. */
+    private long committedTick;
+
     StallDetector(GroupState state, PeerSet peers) {
         this.state = state;
         this.peers = peers;
-        this.progressTick = state.tick();
+        onProgress();
     }
 
     /** Records a commit, or that nothing was waiting for a majority until now. */
     void onProgress() {
         progressTick = state.tick();
+        committedTick = progressTick;
+    }
+
+    /** Call on each tick of the leader's timer, before {@link #isGroupStuck}. */
+    void onTick(boolean hasReads) {
+        if (state.commitIndex() == state.log.lastIndex()) {
+            committedTick = state.tick();
+            progressTick = hasReads ? progressTick : committedTick;
+        }
     }
 
     /** Call when a follower or the leader has stored entries. */
@@ -81,7 +93,7 @@ final class StallDetector {
         boolean awaitsEntries =
                 peer.matchIndex() < state.log.lastIndex() && peer.disk().acceptsData();
         return isRecent(peer.responseTick(), RESPONSE_TIMEOUTS)
-                && (!awaitsEntries || isRecent(Math.max(progressTick, peer.replicationTick()), REPLICATION_TIMEOUTS));
+                && (!awaitsEntries || isRecent(Math.max(committedTick, peer.replicationTick()), REPLICATION_TIMEOUTS));
     }
 
     /** Whether every voter should be sent heartbeats, to find out if it responds in this group. */

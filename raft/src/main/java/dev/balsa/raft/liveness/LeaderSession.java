@@ -132,13 +132,15 @@ final class LeaderSession {
             requestPermits();
             return;
         }
+        // Traffic or the grace period may have kept the session alive, while its leaders saw the peer as unresponsive.
+        boolean wasLate = liveness.tick() - detector.pingTick() >= timeouts.silenceTicks();
         detector.onPing();
         if (pong.state() == RaftMessage.SessionState.RENEWED) {
             renewedTick = pong.tick();
             // A notice of the ping's own tick may have changed after the ping was sent.
             notices.removeIf(member -> member.noticeTick < pong.tick());
         }
-        if (isSilent) {
+        if (isSilent || wasLate) {
             isSilent = false;
             requestPermits();
         }

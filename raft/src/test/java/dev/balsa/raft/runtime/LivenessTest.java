@@ -12,6 +12,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.log.DiskState;
@@ -533,6 +534,47 @@ class LivenessTest {
 
         assertEquals(groups.size(), led(leader));
         assertFalse(serves(leader, idle));
+    }
+
+    @Test
+    void idleLeaderNoticesThatLatePingsHaveResumed() {
+        Broker leader = start(15, 5);
+        cluster.dropped = message -> isOfSession(message.message());
+        for (int i = 0; i < 25; i++) {
+            cluster.propose(leader, groups.getLast(), 1, "a");
+            cluster.run(100);
+        }
+        // Any input makes the leader review its followers.
+        leader.listener(GROUP).group.setHasReaders(true);
+        cluster.run(100);
+        assertEquals(1, inSync(leader));
+
+        cluster.dropped = message -> false;
+        cluster.run(500);
+
+        assertEquals(3, inSync(leader));
+    }
+
+    @Test
+    void firstWriteAfterUninterruptedReadsUnseatsNoLeader() {
+        Broker leader = start(15, 1);
+        RaftGroup group = leader.listener(GROUP).group;
+        group.readIndex(new ReadCallback() {
+            @Override
+            public void onReady(long index) {
+                group.readIndex(this);
+            }
+
+            @Override
+            public void onFailed(RejectReason reason) {}
+        });
+        cluster.run(31_000);
+
+        cluster.brokers.forEach(broker -> broker.isDiskStalled = true);
+        cluster.propose(leader, GROUP, 1, "a");
+        cluster.run(60);
+
+        assertSame(leader, cluster.leader(GROUP));
     }
 
     @Test
