@@ -8,7 +8,6 @@ import dev.balsa.broker.metric.Samples;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
 import dev.balsa.broker.replication.reassignment.Successors;
-import dev.balsa.client.Cluster;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.SyncTimes;
 import dev.balsa.proto.internal.v1.GetLoadRequest;
