@@ -194,6 +194,9 @@ final class PeerProgress {
 
     void recordReplication(long tick) {
         replicationTick = tick;
+        if (link != null) {
+            link.onReplication(tick);
+        }
     }
 
     void renew(long sentTick) {

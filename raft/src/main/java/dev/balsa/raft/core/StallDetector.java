@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.liveness.Link;
 import java.util.List;
 
 /**
@@ -13,8 +14,11 @@ final class StallDetector {
     /** Election timeouts without any response in this group. Heartbeats do not queue behind entries. */
     private static final int RESPONSE_TIMEOUTS = 5;
 
-    /** Election timeouts without a response to entries, which may queue behind those of all other groups. */
+    /** Election timeouts without a response to entries. */
     private static final int REPLICATION_TIMEOUTS = 30;
+
+    /** The same while other groups get responses. On a narrow link, the entries may queue behind theirs for minutes. */
+    private static final int BACKLOG_TIMEOUTS = 300;
 
     private final GroupState state;
     private final PeerSet peers;
@@ -92,8 +96,12 @@ final class StallDetector {
     private boolean responds(PeerProgress peer) {
         boolean awaitsEntries =
                 peer.matchIndex() < state.log.lastIndex() && peer.disk().acceptsData();
+        Link link = peer.link();
+        int timeouts = link != null && isRecent(link.replicationTick(), REPLICATION_TIMEOUTS)
+                ? BACKLOG_TIMEOUTS
+                : REPLICATION_TIMEOUTS;
         return isRecent(peer.responseTick(), RESPONSE_TIMEOUTS)
-                && (!awaitsEntries || isRecent(Math.max(committedTick, peer.replicationTick()), REPLICATION_TIMEOUTS));
+                && (!awaitsEntries || isRecent(Math.max(committedTick, peer.replicationTick()), timeouts));
     }
 
     /** Whether every voter should be sent heartbeats, to find out if it responds in this group. */

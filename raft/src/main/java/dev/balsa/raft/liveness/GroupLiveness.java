@@ -115,6 +115,10 @@ public final class GroupLiveness {
         return group;
     }
 
+    long toLoopTick(long coreTick) {
+        return coreTick + originTick;
+    }
+
     long toCoreTick(long loopTick) {
         return loopTick - originTick;
     }

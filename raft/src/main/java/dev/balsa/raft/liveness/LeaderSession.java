@@ -21,6 +21,9 @@ final class LeaderSession {
     final Route route;
     final long id;
 
+    /** The tick of the last response to the entries of any member. */
+    long replicationTick;
+
     private final Set<Link> members = new LinkedHashSet<>();
 
     /** The members whose commit notice the peer has not acknowledged. */

@@ -49,6 +49,16 @@ public final class Link {
         session.onTraffic();
     }
 
+    /** Records a response to the group's entries. */
+    public void onReplication(long tick) {
+        session.replicationTick = group.toLoopTick(tick);
+    }
+
+    /** The tick of the last response to the entries of any group in the session. */
+    public long replicationTick() {
+        return group.toCoreTick(session.replicationTick);
+    }
+
     /** Sends a {@link RaftMessage.CommitNotice} with the pings until one of them is renewed. */
     public void announceCommit(long commit, long match) {
         if (commit != commitIndex || match != matchIndex) {

@@ -587,6 +587,23 @@ class LivenessTest {
         checkStuckGroup(message -> !(message instanceof RaftMessage.Liveness), 8_000);
     }
 
+    @Test
+    void entriesMayWaitLongerWhileThoseOfOtherGroupsArrive() {
+        Broker leader = start(15, 2);
+        cluster.dropped = message -> message.group().equals(GROUP)
+                && message.from().equals(leader.replica)
+                && message.message().isData();
+        cluster.propose(leader, GROUP, 1, "a");
+
+        for (int seconds = 0; seconds < 300; seconds += 10) {
+            assertEquals(2, led(leader));
+            cluster.propose(leader, groups.getLast(), 1, "a");
+            cluster.run(10_000);
+        }
+
+        awaitSuccessor(leader, GROUP, 3_000);
+    }
+
     private void checkStuckGroup(Predicate<RaftMessage> isLost, int maxMs) {
         Broker leader = start(15, 5);
         cluster.dropped = message -> message.group().equals(GROUP)

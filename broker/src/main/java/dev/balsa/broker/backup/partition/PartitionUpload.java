@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * of its compacted prefix and its log, and writes the description. Not thread-safe.
  */
 final class PartitionUpload {
-    /** Committed entries reach the segments within milliseconds, unless the replica or its disk has stopped. */
+    /** Committed entries reach the segments within seconds, unless the replica or its disk has stopped. */
     private static final int MAX_WAITS_FOR_SEGMENTS = 3_000;
 
     /**
