@@ -64,11 +64,6 @@ public final class ClockExchange implements Discovery {
     }
 
     @Override
-    public void onRepetitionDue(int nodeId) {
-        probes.onRepetitionDue(nodeId);
-    }
-
-    @Override
     public int minIntervalMs(int nodeId) {
         return probes.minIntervalMs(nodeId);
     }

@@ -22,9 +22,6 @@ public interface Discovery {
     /** Builds the next request for a node. */
     NodeState request(int nodeId);
 
-    /** Announces that the next request for a node is sent even if it has no news. */
-    default void onRepetitionDue(int nodeId) {}
-
     /** Returns the time after a successful probe of a node before which no other is needed. */
     default int minIntervalMs(int nodeId) {
         return 0;

@@ -22,7 +22,7 @@ final class ProbeSchedule {
     private static final int GOSSIP_FANOUT = 8;
 
     private static final int GOSSIP_INTERVAL_MS = 2_000;
-    private static final int CONTACT_MS = 2_000;
+    private static final int CONTACT_MS = 1_500;
     /** Two samples must fit into the time for which a clock reading counts. */
     private static final int DISTANT_INTERVAL_MS = 4_000;
 
@@ -117,13 +117,6 @@ final class ProbeSchedule {
         return isLarge() && peer.digest.isPresent() && store.partners().equals(peer.partners)
                 ? Detail.BRIEF
                 : Detail.PAIR;
-    }
-
-    /** In a small cluster, gossip joins a request that is sent anyway, so that two idle nodes take turns. */
-    void advanceGossip(int peerId) {
-        if (!isLarge()) {
-            requireComplete(peerId);
-        }
     }
 
     /** Makes the next request to a peer complete. */

@@ -2,7 +2,6 @@ package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.common.tls.HandshakeErrors;
-import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.NodeState;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -33,8 +32,8 @@ public final class Prober implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
     private static final int INTERVAL_MS = 250;
-    /** Applies while a request would repeat the last one. Well below the time until a peer counts as silent. */
-    private static final int UNCHANGED_INTERVAL_MS = 1_250;
+    /** Applies while a request would repeat the last one. Half the time after which a peer counts as silent. */
+    private static final int UNCHANGED_INTERVAL_MS = 750;
 
     /** Only a node's own requests sample the peer's clock and verify its address. */
     private static final int CLOCK_INTERVAL_MS = 2_000;
@@ -63,9 +62,6 @@ public final class Prober implements AutoCloseable {
         int failures;
         long sentMs;
         long probedByPeerMs;
-        /** Whether the last response to the peer had news, which makes it probe again after one interval. */
-        boolean probesAgain;
-
         long dueMs;
         long logDueMs;
 
@@ -166,13 +162,8 @@ public final class Prober implements AutoCloseable {
         return nowMs;
     }
 
-    /**
-     * Records a peer's accepted request. It compares the same lineages as a request in the other direction.
-     *
-     * @param hasNewPositions whether the response carries journal positions that the peer does not know
-     */
-    void onProbedBy(int nodeId, boolean hasNewPositions) {
-        peer(nodeId).probesAgain = hasNewPositions;
+    /** Records a peer's accepted request. It compares the same lineages as a request in the other direction. */
+    void onProbedBy(int nodeId) {
         peer(nodeId).probedByPeerMs = nowMs;
     }
 
@@ -210,15 +201,8 @@ public final class Prober implements AutoCloseable {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
-        NodeState confirmed = brokerRunning ? peer.confirmed : null;
-        boolean isRepetition = confirmed != null && isRepetitionDue(peer, confirmed);
-        if (isRepetition) {
-            discovery.onRepetitionDue(id);
-        }
         NodeState request = discovery.request(id);
-        if (confirmed != null
-                && !isRepetition
-                && (request.equals(confirmed) || isLeftToPeer(peer, request, confirmed))) {
+        if (brokerRunning && request.equals(peer.confirmed) && !isRepetitionDue(peer, request)) {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
@@ -255,21 +239,6 @@ public final class Prober implements AutoCloseable {
         int intervalMs = UNCHANGED_INTERVAL_MS + (request.getNodeId() > request.getReceiverId() ? INTERVAL_MS : 0);
         return nowMs - Math.max(peer.sentMs, peer.probedByPeerMs) >= intervalMs
                 || nowMs - peer.sentMs >= CLOCK_INTERVAL_MS;
-    }
-
-    /** While both nodes write, the probes of the lower id carry the positions of both. */
-    private boolean isLeftToPeer(Peer peer, NodeState request, NodeState confirmed) {
-        return request.getNodeId() > request.getReceiverId()
-                && peer.probesAgain
-                && nowMs - peer.probedByPeerMs <= INTERVAL_MS
-                && withoutPositions(request).equals(withoutPositions(confirmed));
-    }
-
-    private static NodeState withoutPositions(NodeState state) {
-        NodeState.Builder rest = state.toBuilder();
-        rest.getLineageBuilder().clearPositions();
-        rest.getKnownBuilderList().forEach(DirectoryLineage.Builder::clearPositions);
-        return rest.build();
     }
 
     private void responded(Discovery discovery, Peer peer, NodeState request, NodeState response) {

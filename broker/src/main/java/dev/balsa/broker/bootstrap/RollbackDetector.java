@@ -218,11 +218,6 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     }
 
     @Override
-    public void onRepetitionDue(int nodeId) {
-        schedule.advanceGossip(nodeId);
-    }
-
-    @Override
     public int minIntervalMs(int nodeId) {
         return admitted.containsKey(nodeId) ? schedule.minIntervalMs(nodeId) : 0;
     }
@@ -275,12 +270,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                 ? receive(request, false)
                 : List.of();
         if (!Objects.equals(before, contacts.get(request.getNodeId()))) {
-            List<Long> positions = store.own().getPositionsList();
-            prober.onProbedBy(
-                    request.getNodeId(),
-                    request.getKnownList().stream()
-                            .anyMatch(known -> known.getIncarnation().equals(self.getIncarnation())
-                                    && !known.getPositionsList().equals(positions)));
+            prober.onProbedBy(request.getNodeId());
         }
         Detail detail = request.getComplete() ? Detail.COMPLETE : request.getBrief() ? Detail.BRIEF : Detail.PAIR;
         return state(request.getNodeId(), detail)

@@ -22,11 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ProberTest {
-    private record Peer(List<String> addresses, NodeState.Builder state) implements Discovery {
-        Peer(List<String> addresses) {
-            this(addresses, NodeState.newBuilder());
-        }
-
+    private record Peer(List<String> addresses) implements Discovery {
         @Override
         public NavigableMap<Integer, List<String>> targets() {
             return new TreeMap<>(Map.of(2, addresses));
@@ -34,7 +30,7 @@ class ProberTest {
 
         @Override
         public NodeState request(int nodeId) {
-            return state.setReceiverId(nodeId).build();
+            return NodeState.newBuilder().setReceiverId(nodeId).build();
         }
 
         @Override
@@ -86,47 +82,12 @@ class ProberTest {
             prober.setBrokerRunning(true);
             for (int i = 0; i < 10; i++) {
                 run(prober, peer, 500);
-                prober.onProbedBy(2, /* hasNewPositions= */ false);
+                prober.onProbedBy(2);
             }
             assertEquals(3, probes.get());
 
-            run(prober, peer, 1_300);
+            run(prober, peer, 800);
             assertEquals(4, probes.get());
-        } finally {
-            server.shutdownNow();
-        }
-    }
-
-    @Test
-    void leavesNewPositionsButNoOtherNewsToAPeerThatProbesAgain() throws IOException {
-        var peer = new Peer(List.of(InProcessServerBuilder.generateName()));
-        peer.state().setNodeId(3);
-        AtomicInteger probes = new AtomicInteger();
-        Server server = serve(peer.addresses().getFirst(), probes);
-        try (var prober = new Prober(
-                address -> InProcessChannelBuilder.forName(address)
-                        .directExecutor()
-                        .build(),
-                Runnable::run)) {
-            prober.setBrokerRunning(true);
-            run(prober, peer, 250);
-
-            peer.state().getLineageBuilder().addPositions(1);
-            prober.onProbedBy(2, /* hasNewPositions= */ true);
-            run(prober, peer, 250);
-            assertEquals(1, probes.get());
-            run(prober, peer, 250);
-            assertEquals(2, probes.get(), "the peer's next probe is overdue");
-
-            peer.state().getLineageBuilder().setPositions(0, 2);
-            prober.onProbedBy(2, /* hasNewPositions= */ false);
-            run(prober, peer, 250);
-            assertEquals(3, probes.get(), "the peer has no reason to probe again");
-
-            peer.state().getLineageBuilder().putPartners("new", 1);
-            prober.onProbedBy(2, /* hasNewPositions= */ true);
-            run(prober, peer, 250);
-            assertEquals(4, probes.get(), "a new partner");
         } finally {
             server.shutdownNow();
         }
