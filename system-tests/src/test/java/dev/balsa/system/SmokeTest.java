@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ class SmokeTest {
     void recordsSurviveARestartOfAllBrokers() throws Exception {
         try (ProcessCluster cluster = ProcessCluster.in(
                         Path.of("target/clusters/smoke").toAbsolutePath(), 3, List.of())
+                .environment(Map.of("BALSA_REPLICA_LOG_LEVEL", "debug"))
                 .commandTimeout(Duration.ofMinutes(10))) {
             cluster.up();
             cluster.balsa("topic", "create", "smoke").expectSuccess();

@@ -27,6 +27,7 @@ final class Flood implements AutoCloseable {
     private final int partitions;
     private final Recorder latencies = new Recorder(3);
     private final AtomicLong failures = new AtomicLong();
+    private final AtomicLong lagNanos = new AtomicLong();
     private volatile Offer offer = new Offer(0, 0);
     private volatile boolean isClosed;
 
@@ -41,6 +42,7 @@ final class Flood implements AutoCloseable {
         Thread.ofPlatform().name("flood").daemon().start(() -> {
             for (long dueNanos = System.nanoTime(); !isClosed; dueNanos += TICK_NANOS) {
                 LockSupport.parkNanos(dueNanos - System.nanoTime());
+                lagNanos.accumulateAndGet(System.nanoTime() - dueNanos, Math::max);
                 tick(Math.min(dueNanos, System.nanoTime()));
             }
         });
@@ -71,6 +73,11 @@ final class Flood implements AutoCloseable {
     /** Returns the time since it was due, in nanoseconds, of every record acknowledged since the last call. */
     Histogram takeLatencies() {
         return latencies.getIntervalHistogram();
+    }
+
+    /** Returns the longest time since the last call by which this JVM was late to send. The latencies include it. */
+    long takeLagNanos() {
+        return lagNanos.getAndSet(0);
     }
 
     long failures() {

@@ -5,6 +5,7 @@ import dev.balsa.bench.cluster.ClusterScenario;
 import dev.balsa.bench.cluster.Elections;
 import dev.balsa.bench.cluster.LogCluster;
 import dev.balsa.bench.runner.CpuLimit;
+import dev.balsa.bench.runner.CpuQuota;
 import dev.balsa.bench.runner.Report;
 import dev.balsa.bench.runner.Trial;
 import java.io.IOException;
@@ -69,6 +70,12 @@ public final class Overload extends ClusterScenario {
     @Option(names = "--broker-cores", paramLabel = "N", description = CpuLimit.OPTION)
     private int brokerCores = 1;
 
+    @Option(
+            names = "--broker-cpu",
+            paramLabel = "PERCENT",
+            description = "After the warm-up, all brokers share this part of a core. Needs root. 0 sets no quota.")
+    private int brokerCpuPercent = 0;
+
     @Option(names = "--chart", paramLabel = "FILE", description = "Plot goodput and p99 against offered load, as SVG.")
     private @Nullable Path chart;
 
@@ -84,10 +91,12 @@ public final class Overload extends ClusterScenario {
     @Override
     protected void measure(Trial trial) throws Exception {
         require(ascendingLoads().getFirst() > 0, "--loads must be positive");
+        require(brokerCpuPercent == 0 || brokerCpuPercent >= 5, "--broker-cpu must be 0 or at least 5");
         Client chosen = trial.subject().equals(KAFKA) ? Client.KAFKA : client;
         int producers = LoadSteps.producers(Math.max(1, ascendingLoads().getLast()));
         try (CpuLimit limit = new CpuLimit(brokerCores);
-                LogCluster cluster = cluster(trial)) {
+                LogCluster cluster = cluster(trial);
+                CpuQuota quota = new CpuQuota()) {
             cluster.start();
             cluster.createTopic(TOPIC, partitions, Map.of());
             Map<String, String> options = new HashMap<>(cluster.clientOptions(chosen));
@@ -110,12 +119,17 @@ public final class Overload extends ClusterScenario {
                 Elections warm = cluster.elections(_ -> true);
                 warm.since(cold).addTo(trial, "Warm-up");
                 limit.apply(cluster.pids());
+                if (brokerCpuPercent > 0) {
+                    quota.apply(cluster.pids(), brokerCpuPercent);
+                }
+                flood.takeLagNanos();
                 new LoadSteps(trial, cluster.pids(), flood, bystanders, limit.clientCores())
                         .run(
                                 ascendingLoads(),
                                 seconds,
                                 holdsOnlyBalsa && !trial.subject().equals(BALSA) ? 0 : holdSeconds);
                 cluster.elections(_ -> true).since(warm).addTo(trial, "After the warm-up");
+                trial.add("Longest lag of the load behind its schedule, s", flood.takeLagNanos() / 1e9);
                 trial.add("Members lost by the group", (double) bystanders.lostMembers());
                 trial.add("Failed writes of the flood", (double) flood.failures());
                 trial.add("Failed calls of the other clients", (double) bystanders.failures());
