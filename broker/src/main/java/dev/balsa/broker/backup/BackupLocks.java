@@ -52,7 +52,7 @@ final class BackupLocks implements StoreWalk.Visitor {
     private final AtomicReference<Optional<String>> rejection = new AtomicReference<>(Optional.empty());
 
     /**
-     * @param isIntact false for the keys of missing or corrupt objects, which have nothing left to protect
+     * @param isIntact false for the keys of objects that were found missing or corrupt
      * @param isWanted ends the work once it is false
      */
     BackupLocks(
@@ -153,15 +153,15 @@ final class BackupLocks implements StoreWalk.Visitor {
         Lock lock = wanted;
         return broker.thread()
                 .inBatches(
-                        objects.stream()
-                                .filter(needed -> isIntact.test(needed.key()))
-                                .toList(),
+                        objects,
                         WIDTH,
                         needed -> !isWanted.getAsBoolean()
                                 ? Futures.failed(Failures.noLeader("this broker no longer runs the job"))
                                 : broker.store(
                                                 ObjectStorage.Pool.BACKUP,
-                                                store -> protect(store, needed.object(), lock))
+                                                store -> isIntact.test(needed.key())
+                                                        ? protect(store, needed.object(), lock)
+                                                        : protectIfPresent(store, needed.object(), lock))
                                         .thenAccept(until -> {
                                             earliest = until.isBefore(earliest) ? until : earliest;
                                             onChecked.run();
@@ -192,6 +192,22 @@ final class BackupLocks implements StoreWalk.Visitor {
             return read(store, object).map(Lock::until).orElse(Instant.EPOCH);
         }
         return rejection().isPresent() ? until : extend(store, object, lock).orElse(until);
+    }
+
+    /** The index of a lost segment counts as corrupt, but is needed again if the segment is repaired. Blocks. */
+    private Instant protectIfPresent(ObjectStore store, StoredObject object, Lock lock) throws IOException {
+        try {
+            // A lock of another mode needs a copy of the object, which its corruption would prevent.
+            boolean needsCopy = read(store, object)
+                    .filter(current -> current.isCompliance() != lock.isCompliance())
+                    .isPresent();
+            return needsCopy ? Instant.MAX : protect(store, object, lock);
+        } catch (ObjectStoreException e) {
+            if (e.isMissingOrCorrupt()) {
+                return Instant.MAX;
+            }
+            throw e;
+        }
     }
 
     private Optional<Instant> extend(ObjectStore store, StoredObject object, Lock lock) throws IOException {
