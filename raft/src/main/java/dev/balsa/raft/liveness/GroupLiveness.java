@@ -32,7 +32,7 @@ public final class GroupLiveness {
     private long writeTick = NEVER;
     private boolean hasWaitingRequests;
 
-    /** What the last commit notice said about waiting clients, whether this replica sent or received it. */
+    /** Whether the last commit notice that this replica sent or received reported waiting clients. */
     private boolean areClientsAnnounced;
 
     private List<Link> links = List.of();

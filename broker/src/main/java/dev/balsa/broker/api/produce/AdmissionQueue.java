@@ -24,7 +24,7 @@ final class AdmissionQueue {
     private final Executor loop;
     private final MonotonicClock clock;
 
-    /** What is left of this round. Positive only while no write waits or is being started by {@link #startRound}. */
+    /** The remaining credit of this round. Positive only while no write waits or is being started. */
     private final AtomicLong credit = new AtomicLong(MAX_ROUND_COST);
 
     // Guarded by this.

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
-/** What a slow or overloaded broker waits for. */
+/** The bottleneck of a slow or overloaded broker. */
 enum Slowness {
     EVENT_LOOPS,
     FSYNCS,
