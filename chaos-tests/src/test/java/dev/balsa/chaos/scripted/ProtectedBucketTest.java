@@ -167,6 +167,22 @@ class ProtectedBucketTest {
     }
 
     @Test
+    void aBackupLocksTheIndexOfALostSegment() {
+        Backup first = backups.backUp();
+        String segment = topic.objects(".log").getFirst();
+        store.lose(segment);
+        backups.scrub();
+        backups.awaitHealth("OBJECT_CORRUPT", "has lost the offsets");
+
+        lockFor(30, true, first);
+        backups.awaitEnd(backups.create(""));
+
+        List<String> siblings = store.keys(segment.substring(0, segment.lastIndexOf('.')));
+        assertFalse(siblings.isEmpty());
+        siblings.forEach(key -> assertTrue(store.lock(key).isPresent(), key));
+    }
+
+    @Test
     void healthWarnsOfLocksThatCannotBeExtendedOrRead() {
         lockFor(30, true, backups.backUp());
         store.reject((operation, _) -> operation.equals("extend"));
