@@ -306,7 +306,9 @@ final class OutboundConnection implements PeerStream.Listener {
             lastRejection = description;
             LOG.log(Level.WARNING, () -> "broker " + peerId + " at " + address + " cannot be a peer: " + description);
         }
-        closeAndRetry(description, cause);
+        // A starting broker serves only the bootstrap calls on its peer listener.
+        boolean isNotServed = status.getCode() == Status.Code.UNIMPLEMENTED;
+        closeAndRetry(isNotServed ? "it is still starting, or this is not its peer listener" : description, cause);
     }
 
     /** Abandons the current connection or attempt and schedules the next one. */
