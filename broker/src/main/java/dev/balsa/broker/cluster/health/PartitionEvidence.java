@@ -72,7 +72,7 @@ final class PartitionEvidence {
      * up.
      */
     PartitionEvidence orFormerLeader() {
-        if (availability() != Availability.ELECTING) {
+        if (leaderId != UNKNOWN || !availability().isTransient()) {
             return this;
         }
         var former = new PartitionEvidence(group, assigned, reports, connected, true);
@@ -142,10 +142,10 @@ final class PartitionEvidence {
         long starting = assigned.stream().filter(this::isBeingCreated).count();
         long running =
                 stored.stream().filter(replica -> replica.haltReason() == null).count();
-        if (running + starting > voters / 2) {
-            return Availability.ELECTING;
-        }
         long unreported = assigned.stream().filter(this::runsWithoutReport).count();
+        if (running + starting > voters / 2) {
+            return unreported > 0 ? Availability.LEADER_UNKNOWN : Availability.ELECTING;
+        }
         return stored.size() + starting + unreported > voters / 2
                 ? Availability.MAJORITY_IMPAIRED
                 : Availability.MAJORITY_GONE;

@@ -35,6 +35,8 @@ public record PartitionHealth(
         COORDINATOR_WAITING,
         /** It has no leader, although a majority of its voters is running or being created. */
         ELECTING,
+        /** Like {@link #ELECTING}, but a running broker that sent no report may be its leader. */
+        LEADER_UNKNOWN,
         /** It has no leader, and a majority needs voters that have halted or whose running broker sent no report. */
         MAJORITY_IMPAIRED,
         /** It has no leader, and a majority needs voters on failed or replaced disks, or on unreachable brokers. */
@@ -42,7 +44,7 @@ public record PartitionHealth(
 
         /** Whether this state normally ends within an election timeout or two. */
         boolean isTransient() {
-            return this == COORDINATOR_WAITING || this == ELECTING;
+            return this == COORDINATOR_WAITING || this == ELECTING || this == LEADER_UNKNOWN;
         }
     }
 

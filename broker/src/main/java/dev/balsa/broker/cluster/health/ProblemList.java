@@ -109,7 +109,7 @@ final class ProblemList {
             add(
                     "NO_CONTROLLER",
                     Problem.CLUSTER,
-                    "the controller quorum has no leader, so topics cannot be changed; "
+                    (metadataLog.availability() == Availability.LEADER_UNKNOWN ? "no leader of the controller quorum has reported; " : "the controller quorum has no leader, so topics cannot be changed; ")
                             + remedy(metadataLog.availability(), List.of(metadataLog)));
         }
     }
@@ -132,7 +132,7 @@ final class ProblemList {
                 Problem.CLUSTER,
                 "no leader for "
                         + names(affected.stream().map(PartitionHealth::id).toList())
-                        + ", so reads and writes fail; " + remedy(cause, affected)));
+                        + (cause == Availability.LEADER_UNKNOWN ? " has reported; " : ", so reads and writes fail; ") + remedy(cause, affected)));
         waiting.forEach((id, affected) -> add(
                 "COORDINATOR_UNAVAILABLE",
                 id,
@@ -146,6 +146,9 @@ final class ProblemList {
             case ELECTING ->
                 "a majority of the replicas is running but has not elected one; if this persists, check the network"
                         + " and the disks of brokers " + brokers(leaderless, State.NO_LEADER, State.MISSING);
+            case LEADER_UNKNOWN ->
+                "it may be on brokers " + brokers(leaderless, State.UNREACHABLE, State.UNREACHABLE)
+                        + ", which sent no report; check their CPU and the load of their network links";
             case MAJORITY_IMPAIRED ->
                 "a majority of the replicas exists; restart or reconnect brokers "
                         + brokers(leaderless, State.HALTED, State.UNREACHABLE) + ", unless they are only overloaded"

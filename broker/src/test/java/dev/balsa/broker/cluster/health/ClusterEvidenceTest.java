@@ -305,6 +305,16 @@ class ClusterEvidenceTest {
     }
 
     @Test
+    void runningBrokerWithoutAReportMayStillLead() {
+        reports.remove(1);
+        connected.add(1);
+        assertLeaderless(Availability.LEADER_UNKNOWN);
+        assertLinesMatch(
+                Stream.of(">> >>", "no leader for t-0 has reported; it may be on brokers \\[1].*", ">> >>"),
+                evidence(Map.of()).verdict(checks).problems().stream().map(Problem::message));
+    }
+
+    @Test
     void replicasThatAreBeingCreatedNeedNoRecovery() {
         reports.values().forEach(report -> report.replicas().remove(GROUP));
         assertLeaderless(Availability.ELECTING);
