@@ -109,7 +109,9 @@ final class ProblemList {
             add(
                     "NO_CONTROLLER",
                     Problem.CLUSTER,
-                    (metadataLog.availability() == Availability.LEADER_UNKNOWN ? "no leader of the controller quorum has reported; " : "the controller quorum has no leader, so topics cannot be changed; ")
+                    (metadataLog.availability() == Availability.LEADER_UNKNOWN
+                                    ? "no leader of the controller quorum has reported; "
+                                    : "the controller quorum has no leader, so topics cannot be changed; ")
                             + remedy(metadataLog.availability(), List.of(metadataLog)));
         }
     }
@@ -132,7 +134,8 @@ final class ProblemList {
                 Problem.CLUSTER,
                 "no leader for "
                         + names(affected.stream().map(PartitionHealth::id).toList())
-                        + (cause == Availability.LEADER_UNKNOWN ? " has reported; " : ", so reads and writes fail; ") + remedy(cause, affected)));
+                        + (cause == Availability.LEADER_UNKNOWN ? " has reported; " : ", so reads and writes fail; ")
+                        + remedy(cause, affected)));
         waiting.forEach((id, affected) -> add(
                 "COORDINATOR_UNAVAILABLE",
                 id,
