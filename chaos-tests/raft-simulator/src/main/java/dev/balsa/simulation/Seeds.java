@@ -21,9 +21,9 @@ public final class Seeds {
     public static <R> void run(long from, int count, int threads, LongFunction<R> simulate, Predicate<R> onResult)
             throws InterruptedException {
         ExecutorService workers = Executors.newFixedThreadPool(threads);
+        ArrayDeque<Future<R>> inFlight = new ArrayDeque<>();
+        int started = 0;
         try {
-            ArrayDeque<Future<R>> inFlight = new ArrayDeque<>();
-            int started = 0;
             boolean shouldContinue = true;
             while (shouldContinue && (started < count || !inFlight.isEmpty())) {
                 while (started < count && inFlight.size() < 2 * threads) {
@@ -33,7 +33,8 @@ public final class Seeds {
                 shouldContinue = onResult.test(inFlight.remove().get());
             }
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the simulator itself failed", e.getCause());
+            long seed = from + started - inFlight.size() - 1;
+            throw new IllegalStateException("the simulator itself failed in seed " + seed, e.getCause());
         } finally {
             workers.shutdownNow();
         }

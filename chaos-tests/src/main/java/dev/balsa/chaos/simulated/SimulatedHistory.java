@@ -15,7 +15,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** The history of a simulated run, which is short enough to keep in memory. */
-final class SimulatedHistory implements History, HistoryRecorder {
+final class SimulatedHistory implements HistoryRecorder {
+    private record Recorded(HistoryHeader header, List<HistoryLine> lines) implements History {
+        @Override
+        public void forEach(Sink sink) throws IOException {
+            for (HistoryLine line : lines) {
+                sink.line(line);
+            }
+        }
+    }
+
     private final SimulatedWorld world;
     private final HistoryHeader header;
     private final List<HistoryLine> lines = new ArrayList<>();
@@ -28,16 +37,9 @@ final class SimulatedHistory implements History, HistoryRecorder {
         this.header = header;
     }
 
-    @Override
-    public HistoryHeader header() {
-        return header;
-    }
-
-    @Override
-    public void forEach(Sink sink) throws IOException {
-        for (HistoryLine line : lines) {
-            sink.line(line);
-        }
+    /** Returns the lines so far. A result may keep them, since they do not refer to the cluster and its disks. */
+    History recorded() {
+        return new Recorded(header, List.copyOf(lines));
     }
 
     /** Returns the number of records acknowledged so far. */

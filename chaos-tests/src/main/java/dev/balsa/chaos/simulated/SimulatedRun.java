@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.coverage.Coverage;
@@ -199,9 +200,10 @@ public final class SimulatedRun {
         }
         // An aborted run is checked too: a stuck cluster must not hide a safety violation.
         workloads.forEach(Workload::checkObservations);
+        History recorded = history.recorded();
         CheckResult checkResult;
         try {
-            checkResult = HistoryChecker.check(history);
+            checkResult = HistoryChecker.check(recorded);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -217,7 +219,7 @@ public final class SimulatedRun {
                         .mapToLong(SimulatedMachine::copiedBytes)
                         .sum(),
                 world.coverage(),
-                history,
+                recorded,
                 checkResult,
                 violation,
                 world.trace().tail());
