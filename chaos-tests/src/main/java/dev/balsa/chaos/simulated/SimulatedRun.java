@@ -1,10 +1,10 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
