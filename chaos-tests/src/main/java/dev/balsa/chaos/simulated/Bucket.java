@@ -67,7 +67,7 @@ final class Bucket {
     /** The ids of the backups whose manifests the brokers may have missed when they deleted them. */
     private final Set<String> hiddenBackups = new HashSet<>();
 
-    /** The ids of the backups whose manifests a late write has brought back. */
+    /** The ids of the backups whose manifests a late write or an older copy of the store has brought back. */
     private final Set<String> returnedBackups = new TreeSet<>();
 
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
@@ -357,6 +357,11 @@ final class Bucket {
         writes++;
         if (isManifest(key)) {
             backups.remove(ObjectKeys.backupId(key));
+            if (successor != null && successor.shows(key)) {
+                // The copy keeps the manifest, and the broker may be moved there while it deletes the backup's data.
+                successor.hiddenBackups.add(ObjectKeys.backupId(key));
+                successor.returnedBackups.add(ObjectKeys.backupId(key));
+            }
         }
         backups.keySet().removeIf(id -> deletedBackups.contains(id) && hiddenBackups.contains(id));
         if (backups.values().stream().anyMatch(needed -> needed.contains(key))) {
