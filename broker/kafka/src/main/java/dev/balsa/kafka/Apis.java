@@ -25,14 +25,19 @@ import dev.balsa.kafka.share.ShareHandlers;
 import dev.balsa.kafka.transaction.ProducerHandlers;
 import dev.balsa.kafka.transaction.TransactionHandlers;
 import dev.balsa.kafka.transaction.TransactionListings;
+import java.lang.invoke.MethodHandles;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
 
 /** The list of all served APIs, from which ApiVersions and the compatibility page are derived. */
 final class Apis {
     private Apis() {}
 
+    /** Loads hundreds of classes when first called, so it must not run on an event loop. */
     static ApiTable table() {
+        initializeCodec();
         List<ApiHandler<?>> handlers = new ArrayList<>();
         handlers.addAll(MetadataHandlers.all());
         handlers.add(KafkaFeatures.api());
@@ -58,5 +63,18 @@ final class Apis {
         handlers.addAll(SaslHandlers.all());
         handlers.add(ApiVersionsHandler.advertising(handlers));
         return new ApiTable(handlers);
+    }
+
+    /**
+     * In kafka-clients 4.4, these two load the classes of all errors and all request types. Left to the first request,
+     * that can block the event loop of a busy broker for longer than the election timeout.
+     */
+    private static void initializeCodec() {
+        try {
+            MethodHandles.lookup().ensureInitialized(Errors.class);
+            MethodHandles.lookup().ensureInitialized(AbstractRequest.class);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("Cannot initialize the Kafka protocol classes", e);
+        }
     }
 }
