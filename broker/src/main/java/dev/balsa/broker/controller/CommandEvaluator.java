@@ -397,13 +397,11 @@ final class CommandEvaluator {
         }
         PlacementCandidates brokers =
                 PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
-        ReplicaPlacement placement = new ReplicaPlacement(image, brokers.live());
+        ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
         List<MetadataRecord> records = new ArrayList<>();
         long groupId = image.nextGroupId();
         for (int partition = topic.partitions().size(); partition < endPartition; partition++) {
-            List<ReplicaId> replicas = new ArrayList<>(
-                    placement.next(topic.replicationFactor() - brokers.down().size()));
-            replicas.addAll(brokers.down());
+            List<ReplicaId> replicas = placement.next(topic.replicationFactor());
             PartitionImage placed = new PartitionImage(partition, new RaftGroupId(groupId++), replicas);
             records.add(MetadataRecords.partitionCreated(topic.id(), placed));
         }

@@ -116,9 +116,25 @@ final class MovePlanner {
     private void evacuate(PartitionAssignment partition) {
         for (int from : target(partition)) {
             if (goals.isDecommissioning(from)) {
-                bestHost(partition, without(target(partition), from)).ifPresent(to -> replace(partition, from, to));
+                bestHost(partition, without(target(partition), from))
+                        .filter(to -> !alive.test(from) || !waitsForRack(target(partition), from, to))
+                        .ifPresent(to -> replace(partition, from, to));
             }
         }
+    }
+
+    /**
+     * Whether a move would make the partition depend on one rack only because a better host is down. A replica on a
+     * dead broker moves anyway, since the partition already lacks that copy.
+     */
+    private boolean waitsForRack(List<Integer> brokers, int from, int to) {
+        IntPredicate survives =
+                host -> racks.criticalRack(replaced(brokers, from, host)).isEmpty();
+        return !survives.test(to) && hosts(image).stream().anyMatch(id -> !brokers.contains(id) && survives.test(id));
+    }
+
+    private static List<Integer> replaced(List<Integer> brokers, int from, int to) {
+        return brokers.stream().map(id -> id == from ? to : id).toList();
     }
 
     private void spreadOverRacks(PartitionAssignment partition) {
@@ -156,9 +172,7 @@ final class MovePlanner {
     }
 
     private boolean replace(PartitionAssignment partition, int from, int to) {
-        return retarget(
-                partition,
-                target(partition).stream().map(id -> id == from ? to : id).toList());
+        return retarget(partition, replaced(target(partition), from, to));
     }
 
     /** Changes the set of replicas, unless the allowance of new moves is used up. */

@@ -5,18 +5,15 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.raft.ReplicaId;
 import java.util.List;
 
 /**
- * The brokers that receive the replicas of new partitions. If too few are alive, brokers that are down get the
- * remaining replicas, as long as the live ones form a majority: the partition is usable immediately and fully
- * replicated when they return.
+ * The brokers that may receive the replicas of new partitions. The live ones are enough for a majority.
  *
  * @param live ordered by id
- * @param down each of these receives a replica of every new partition
+ * @param down ordered by id
  */
-record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) {
+record PlacementCandidates(List<BrokerRegistration> live, List<BrokerRegistration> down) {
     private static final long REGISTRATION_RETRY_MS = 200;
 
     /**
@@ -60,8 +57,6 @@ record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) 
                 live,
                 registered.stream()
                         .filter(broker -> !live.contains(broker))
-                        .limit(Math.max(0, replicationFactor - live.size()))
-                        .map(BrokerRegistration::replicaId)
                         .toList());
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import java.util.stream.Stream;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -13,29 +14,38 @@ import java.util.TreeMap;
 /**
  * Places new partitions deterministically. The broker with the fewest preferred leaderships leads, and those with the
  * fewest replicas follow, from different racks as far as possible. Ties are broken in ring order of broker ids.
+ *
+ * <p>Brokers that are down get up to a minority of the replicas, if too few are alive or if that spans more racks. The
+ * partition is usable immediately, and an outage leaves no lasting weakness in its placement.
  */
 final class ReplicaPlacement {
     private static final class Load {
         final BrokerRegistration broker;
         final int position;
+        final boolean isDown;
+        /** Its data directory was declared lost, so it may never return. */
+        final boolean isLost;
+
         int replicas;
         int preferred;
 
-        Load(BrokerRegistration broker, int position) {
+        Load(BrokerRegistration broker, int position, boolean isDown, boolean isLost) {
             this.broker = broker;
             this.position = position;
+            this.isDown = isDown;
+            this.isLost = isLost;
         }
     }
 
     private final List<Load> loads = new ArrayList<>();
     private final Racks racks;
 
-    /** @param candidates brokers that may take replicas, ordered by id */
-    ReplicaPlacement(MetadataImage image, List<BrokerRegistration> candidates) {
+    ReplicaPlacement(MetadataImage image, PlacementCandidates candidates) {
         racks = new Racks(image);
         TreeMap<ReplicaId, Load> byReplica = new TreeMap<>();
-        for (BrokerRegistration broker : candidates) {
-            Load load = new Load(broker, loads.size());
+        for (BrokerRegistration broker :
+                Stream.concat(candidates.live().stream(), candidates.down().stream()).toList()) {
+            Load load = new Load(broker, loads.size(), candidates.down().contains(broker), image.fenced().contains(broker.replicaId()));
             loads.add(load);
             byReplica.put(broker.replicaId(), load);
         }
@@ -54,10 +64,11 @@ final class ReplicaPlacement {
     /**
      * Returns the next partition's replicas, preferred leader first, and adds them to the brokers' load.
      *
-     * @param replicationFactor at most the number of candidates
+     * @param replicationFactor one that {@link PlacementCandidates#select} accepts
      */
     List<ReplicaId> next(int replicationFactor) {
         Load leader = loads.stream()
+                .filter(load -> !load.isDown)
                 .min(Comparator.<Load>comparingInt(load -> load.preferred)
                         .thenComparingInt(load -> load.replicas)
                         .thenComparingInt(load -> load.position))
@@ -65,19 +76,24 @@ final class ReplicaPlacement {
         Comparator<Load> followersFirst = Comparator.<Load>comparingInt(load -> load.replicas)
                 .thenComparingInt(load -> Math.floorMod(load.position - leader.position, loads.size()));
         List<Load> chosen = new ArrayList<>();
+        List<Load> down = new ArrayList<>();
         List<Integer> taken = new ArrayList<>(List.of(leader.broker.id()));
         while (taken.size() < replicationFactor) {
+            boolean allowsDown = down.size() < Racks.minority(replicationFactor);
             Load follower = loads.stream()
-                    .filter(load -> !taken.contains(load.broker.id()))
-                    .min(Comparator.<Load>comparingInt(load -> racks.neighbors(load.broker.id(), taken))
+                    .filter(load -> !taken.contains(load.broker.id()) && (allowsDown || !load.isDown))
+                    .min(Comparator.<Load, Boolean>comparing(load -> load.isLost)
+                            .thenComparingInt(load -> racks.neighbors(load.broker.id(), taken))
+                            .thenComparing(load -> load.isDown)
                             .thenComparing(followersFirst))
                     .orElseThrow();
-            chosen.add(follower);
+            (follower.isDown ? down : chosen).add(follower);
             taken.add(follower.broker.id());
         }
         // Followers take over in this order, so rotating spreads a failed broker's leaderships.
         Collections.rotate(chosen, leader.preferred);
         chosen.addFirst(leader);
+        chosen.addAll(down);
         leader.preferred++;
         chosen.forEach(load -> load.replicas++);
         return chosen.stream().map(load -> load.broker.replicaId()).toList();

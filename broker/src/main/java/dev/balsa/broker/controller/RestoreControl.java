@@ -132,7 +132,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
     private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
         List<MetadataRecord> records = new ArrayList<>();
         var placement = new ReplicaPlacement(
-                image, PlacementCandidates.select(image, live, unregistered, 1).live());
+                image, PlacementCandidates.select(image, live, unregistered, 1));
         int brokers = MovePlanner.hosts(image).size() + unregistered.size();
         Map<String, String> defaults = TopicDefaults.of(image).defaultsFor(Map.of());
         int added = 0;
@@ -145,13 +145,12 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             CommandEvaluator.checkPartitionCount(settings, image, partitions, added + partitions);
             int factor = topic.mayShrink() ? Math.min(topic.replicationFactor(), brokers) : topic.replicationFactor();
             CommandEvaluator.checkReplicationFactor(factor);
-            List<ReplicaId> down = PlacementCandidates.select(image, live, unregistered, factor)
-                    .down();
+            // Rejects a factor for which too few brokers are alive.
+            var _ = PlacementCandidates.select(image, live, unregistered, factor);
             records.add(
                     MetadataRecords.topicCreated(topic.name(), topic.id(), factor, configs(topic, factor, defaults)));
             for (int partition = 0; partition < partitions; partition++) {
-                List<ReplicaId> replicas = new ArrayList<>(placement.next(factor - down.size()));
-                replicas.addAll(down);
+                List<ReplicaId> replicas = placement.next(factor);
                 var placed = new PartitionImage(partition, new RaftGroupId(image.nextGroupId() + added++), replicas);
                 records.add(MetadataRecords.partitionCreated(
                         topic.id(), placed.withRestoreSource(topic.sources().get(partition))));

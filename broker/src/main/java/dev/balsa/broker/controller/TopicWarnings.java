@@ -2,12 +2,10 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Produces warnings about valid but risky settings of a new topic. */
 final class TopicWarnings {
@@ -33,18 +31,14 @@ final class TopicWarnings {
             warnings.add(unclean.key() + ": " + unclean.definition().doc());
         }
         Racks racks = new Racks(before);
-        for (PartitionImage partition : topic.partitions()) {
-            List<Integer> placed = partition.brokers();
-            Optional<Integer> crowded = placed.stream()
-                    .filter(id -> 2 * (racks.neighbors(id, placed) + 1) > replicas)
-                    .findFirst();
-            if (replicas > 2 && crowded.isPresent()) {
-                warnings.add(
-                        "rack " + TopicName.quoted(racks.of(crowded.get()))
-                                + " holds the majority of a partition's replicas, so its loss stops writes; run brokers in three racks");
-                break;
-            }
-        }
+        topic.partitions().stream()
+                .flatMap(partition -> racks.criticalRack(partition.brokers()).stream())
+                .findFirst()
+                .ifPresent(rack -> warnings.add("a partition has no majority without rack " + TopicName.quoted(rack)
+                        + ", so the loss of that rack stops it; "
+                        + (racks.canSpread(replicas, MovePlanner.hosts(before))
+                                ? "run `balsa cluster rebalance` while all brokers are up"
+                                : "use 3 replicas, and run brokers in three racks")));
         topic.partitions().stream()
                 .flatMap(partition -> partition.replicas().stream())
                 .distinct()

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.cluster.health.RackHealth;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
@@ -171,6 +172,7 @@ final class ControlPlane {
                 replication.host::wakeListeners);
         var objectStore = new ObjectStoreHealth(context.objects(), monitors.storeUsers);
         monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, load, objectStore));
+        monitors.healthChecks.add(new RackHealth(context.initialControllerIds()));
         monitors.metrics.add(new ConditionMetrics(conditions::conditions));
         monitors.metrics.add(load);
         monitors.metrics.add(new ObjectStoreMetrics(context.brokerId(), objectStore));

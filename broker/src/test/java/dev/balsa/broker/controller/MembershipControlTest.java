@@ -1,5 +1,8 @@
 package dev.balsa.broker.controller;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import dev.balsa.broker.cluster.health.Problem;
+import dev.balsa.broker.cluster.health.RackHealth;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -246,7 +249,7 @@ class MembershipControlTest {
     @Test
     void placementRebalanceAndDecommissionRespectRacks() throws FailureException {
         addBrokers("a", "a", "a", "b");
-        assertTrue(create("early", 40, 3).toString().contains("rack \"a\" holds the majority"));
+        assertTrue(create("early", 40, 3).toString().contains("no majority without rack \"a\""));
         addBrokers("b", "c", "c");
         request(new MembershipRequest.Rebalance(KEEP));
         settle(new Random(1));
@@ -256,6 +259,93 @@ class MembershipControlTest {
         request(new MembershipRequest.Decommission(6, KEEP));
         settle(new Random(1));
         assertOneReplicaPerRack();
+    }
+
+    @Test
+    void partitionsCreatedDuringARackOutageSpanThatRack() throws FailureException {
+        addBrokers("a", "b", "c", "a", "b", "c");
+        alive.removeAll(Set.of(3, 6));
+        create("t", 6, 3);
+        execute(new ControllerCommand.AddPartitions("t", 12));
+        execute(new ControllerCommand.CreateInternalTopic("__groups", 6, 0));
+        assertOneReplicaPerRack();
+        assertEquals(0, spread("", List::contains));
+        create("five", 6, 5);
+        assertEquals("", rackWarnings());
+
+        alive.removeAll(Set.of(2, 5));
+        create("late", 4, 3);
+        create("pair", 4, 2);
+        for (String topic : List.of("late", "pair")) {
+            assignments(topic).forEach(brokers -> assertEquals(alive, Set.copyOf(brokers.subList(0, 2))));
+        }
+    }
+
+    @Test
+    void liveBrokerOfTheSameRackIsPreferred() throws FailureException {
+        addBrokers("a", "b", "c", "c");
+        alive.remove(3);
+        assertEquals(List.of(), create("t", 8, 3));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void decommissionWaitsForABrokerOfItsRackUnlessACopyIsMissing(boolean leavingBrokerDies) throws FailureException {
+        addBrokers("a", "b", "a", "c", "c");
+        create("t", 6, 3);
+        alive.remove(5);
+        request(new MembershipRequest.Decommission(4, KEEP));
+        advance();
+        assertOneReplicaPerRack();
+
+        if (leavingBrokerDies) {
+            alive.remove(4);
+        } else {
+            alive.add(5);
+        }
+        settle(new Random(1));
+        assertEquals(leavingBrokerDies, rackWarnings().contains("t-"), this::rackWarnings);
+    }
+
+    private String rackWarnings() {
+        return new RackHealth(List.of(1, 2, 3))
+                .check(image).stream().map(Problem::message).collect(Collectors.joining("\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ,,,     | 3 | ''
+            a,a,a   | 3 | ''
+            a,b,c,a | 1 | ''
+            a,b,c,a | 2 | ''
+            a,b,c,a | 3 | ''
+            a,b,c,a | 4 | .*t-0.*--replication-factor 3.*
+            a,b,a,b | 3 | .*t-0.*a third rack.*controller quorum.*a third rack.*
+            a,a,b,c | 3 | [^;]*controller quorum.*controller add 4.*controller remove 1.*
+            a,b,c,  | 3 | brokers .4. have no broker.rack.*
+            """)
+    void rackWarningsNameARemedyThatFitsTheCluster(String racks, int factor, String expected) throws FailureException {
+        addBrokers(racks.split(",", -1));
+        create("t", 4, factor);
+        assertTrue(rackWarnings().matches("(?s)" + expected), this::rackWarnings);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6})
+    void rebalanceEndsTheWarningThatRecommendsIt(int seed) throws FailureException {
+        Random random = new Random(seed);
+        addBrokers("", "", "", "", "", "", "");
+        create("three", 50, 3);
+        create("five", 50, 5);
+        execute(new ControllerCommand.CreateInternalTopic("__groups", 8, 0));
+        for (int id = 1; id <= 7; id++) {
+            execute(new ControllerCommand.RegisterBroker(
+                    registration(id, 1, "rack-" + (id <= 5 ? id % 3 : random.nextInt(3)))));
+        }
+        assertTrue(rackWarnings().endsWith("; run `balsa cluster rebalance`"), this::rackWarnings);
+        request(new MembershipRequest.Rebalance(KEEP));
+        settle(random);
+        assertEquals("", rackWarnings());
     }
 
     @Test

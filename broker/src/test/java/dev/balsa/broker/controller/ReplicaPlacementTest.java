@@ -32,7 +32,7 @@ class ReplicaPlacementTest {
 
     private static List<List<ReplicaId>> place(
             MetadataImage image, List<BrokerRegistration> brokers, int partitions, int replicationFactor) {
-        ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
+        ReplicaPlacement placement = new ReplicaPlacement(image, new PlacementCandidates(brokers, List.of()));
         List<List<ReplicaId>> placed = new ArrayList<>();
         for (int i = 0; i < partitions; i++) {
             placed.add(placement.next(replicationFactor));
@@ -105,7 +105,7 @@ class ReplicaPlacementTest {
     private static MetadataImage withTopic(MetadataImage image, List<BrokerRegistration> brokers, UUID id) {
         ImageBuilder builder =
                 new ImageBuilder(image).apply(MetadataRecords.topicCreated("t" + id, id, 3, new TreeMap<>()));
-        ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
+        ReplicaPlacement placement = new ReplicaPlacement(image, new PlacementCandidates(brokers, List.of()));
         for (int i = 0; i < 3; i++) {
             RaftGroupId group = new RaftGroupId(image.nextGroupId() + i);
             builder.apply(MetadataRecords.partitionCreated(id, new PartitionImage(i, group, placement.next(3))));

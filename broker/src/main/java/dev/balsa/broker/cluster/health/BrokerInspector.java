@@ -212,6 +212,8 @@ public final class BrokerInspector {
             List<Problem> problems = new ArrayList<>();
             checks.forEach(check -> problems.addAll(check.checkBroker(brokerId())));
             checkProbes.forEach(probe -> problems.addAll(probe.result().getNow(List.of(probe.onTimeout()))));
+            Map<String, String> facts = new TreeMap<>();
+            checks.forEach(check -> facts.putAll(check.facts()));
             return new BrokerReport(
                     sources.self(),
                     sources.ready().getAsBoolean(),
@@ -222,6 +224,7 @@ public final class BrokerInspector {
                     sources.limits().limits(),
                     ObjectStoreHealth.options(
                             sources.config(), sources.metadata().image()),
+                    facts,
                     problems,
                     replicas);
         }

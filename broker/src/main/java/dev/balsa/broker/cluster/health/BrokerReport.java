@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param clock its system clock, compared with the cluster's time
  * @param storeOptions its options of the object store and of backups, which must agree on all brokers; only those from
  *     its configuration file that the metadata log does not override
+ * @param facts the {@link HealthCheck#facts} of all its checks; empty if the report is restricted to a topic
  * @param problems the results of its {@link HealthCheck}s; empty if the report is restricted to a topic
  */
 public record BrokerReport(
@@ -30,6 +31,7 @@ public record BrokerReport(
         MajorityClock.Status clock,
         List<LimitUsage> limits,
         Map<String, String> storeOptions,
+        Map<String, String> facts,
         List<Problem> problems,
         Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */

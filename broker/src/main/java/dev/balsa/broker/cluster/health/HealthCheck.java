@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import java.util.Map;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
 import java.util.Optional;
@@ -44,6 +45,14 @@ public interface HealthCheck {
     /** Starts to check local state that cannot be read from the calling thread. */
     default Optional<Probe> startProbe(int brokerId) {
         return Optional.empty();
+    }
+
+    /**
+     * Returns local state that {@link #checkCluster} compares between the brokers, through {@link BrokerReport#facts}.
+     * The keys start with a prefix that no other check uses. The values hold no secrets.
+     */
+    default Map<String, String> facts() {
+        return Map.of();
     }
 
     /** Returns the problems in state that all brokers share, such as the metadata. */

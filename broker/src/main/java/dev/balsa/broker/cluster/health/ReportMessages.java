@@ -28,7 +28,8 @@ final class ReportMessages {
                 .setClockSkewMs(report.clock().skewMs())
                 .setClockJumpMs(report.clock().jumpMs())
                 .setClockJumpRemainingMs(report.clock().remainingMs())
-                .putAllStoreOptions(report.storeOptions());
+                .putAllStoreOptions(report.storeOptions())
+                .putAllFacts(report.facts());
         report.problems()
                 .forEach(problem -> wire.addProblemsBuilder()
                         .setWarning(problem.isWarning())
@@ -98,6 +99,7 @@ final class ReportMessages {
                         .flatMap(usage -> decode(usage).stream())
                         .toList(),
                 wire.getStoreOptionsMap(),
+                wire.getFactsMap(),
                 wire.getProblemsList().stream().map(ReportMessages::decode).toList(),
                 replicas);
     }

@@ -95,6 +95,7 @@ class ClusterEvidenceTest {
                         new MajorityClock.Status(0, 0, 0),
                         List.of(),
                         new TreeMap<>(),
+                        Map.of(),
                         new ArrayList<>(),
                         new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
@@ -115,6 +116,7 @@ class ClusterEvidenceTest {
                         new MajorityClock.Status(0, 0, 0),
                         List.of(),
                         new TreeMap<>(),
+                        Map.of(),
                         List.of(),
                         report(id.brokerId()).replicas()));
     }
