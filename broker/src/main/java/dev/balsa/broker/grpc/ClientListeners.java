@@ -12,6 +12,7 @@ import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
+import dev.balsa.common.net.TcpKeepalive;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -54,7 +55,7 @@ public final class ClientListeners {
     private static final long MIN_CLIENT_KEEP_ALIVE_SECONDS = 10;
 
     private static final long KEEP_ALIVE_SECONDS = 20;
-    private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 10;
+    
 
     /** Limits the calls that a connection may cancel within the window below. Normal clients stay far below it. */
     private static final int MAX_RESETS = 1_000;
@@ -82,7 +83,7 @@ public final class ClientListeners {
             listener.pipeline().addLast(limiter);
             return listener;
         };
-        return ListenerTransport.builder(
+        NettyServerBuilder builder = ListenerTransport.builder(
                         address,
                         tls,
                         limited,
@@ -107,8 +108,8 @@ public final class ClientListeners {
                 .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
                 .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
-                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
+        return TcpKeepalive.DEFAULT.watch(builder);
     }
 
     /** Prepares a client service for the peer listener, where it has the same limits as on the client listener. */

@@ -3,13 +3,15 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.GrpcChannels;
+import dev.balsa.common.net.TcpKeepalive;
 import io.grpc.ManagedChannel;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Opens TCP channels on the broker's shared event loops. */
 public final class NettyCallChannels implements CallChannels {
     private static final long KEEP_ALIVE_SECONDS = 20;
-    private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
+    private static final Duration UNACKNOWLEDGED_TIMEOUT = Duration.ofSeconds(5);
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
 
     private final EventLoops loops;
@@ -22,7 +24,7 @@ public final class NettyCallChannels implements CallChannels {
 
     @Override
     public ManagedChannel open(String endpoint) {
-        return GrpcChannels.builder(endpoint, security)
+        return TcpKeepalive.watch(GrpcChannels.builder(endpoint, security), UNACKNOWLEDGED_TIMEOUT)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
                 .directExecutor()
@@ -30,7 +32,6 @@ public final class NettyCallChannels implements CallChannels {
                 .proxyDetector(target -> null)
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .build();
     }
 }

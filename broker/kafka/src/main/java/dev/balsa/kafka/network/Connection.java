@@ -3,6 +3,7 @@ package dev.balsa.kafka.network;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.common.net.TransferProgress;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -32,9 +33,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     /** The bytes that a Produce request may hold beside the largest batch. */
     private static final int ENVELOPE_BYTES = 1 << 20;
-
-    /** A response that has advanced by this many bytes is not stalled. */
-    private static final int PROGRESS_BYTES = 4 << 20;
 
     private static final int MAX_PIPELINED_REQUESTS = 32;
     private static final int MAX_PIPELINED_BYTES = 4 << 20;
@@ -81,6 +79,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
             account.setPrincipal(login.principal().name());
         }
         return account;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        added.pipeline().addFirst(new TransferProgress(() -> {}, () -> lastProgressNanos = System.nanoTime()));
     }
 
     @Override
@@ -305,14 +308,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 close(TOKEN_EXPIRED);
             }
             if (!disconnected && !discarding) {
-                int bytes = 0;
                 for (ByteBuf chunk : exchange.encode(channel.alloc())) {
-                    bytes += chunk.readableBytes();
                     written = channel.write(chunk);
-                    if (bytes >= PROGRESS_BYTES) {
-                        bytes = 0;
-                        var _ = written.addListener(_ -> lastProgressNanos = System.nanoTime());
-                    }
                 }
             }
         } catch (BrokerNotAvailableException e) {

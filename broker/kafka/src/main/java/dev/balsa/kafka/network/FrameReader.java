@@ -1,6 +1,7 @@
 package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.common.net.TransferProgress;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
@@ -20,7 +21,7 @@ final class FrameReader {
     private static final int MAX_FRAME_BYTES = 256 << 20;
 
     /** A frame that has grown by this much is not stalled. */
-    private static final int PROGRESS_BYTES = 4 << 20;
+    private static final int PROGRESS_BYTES = TransferProgress.STEP_BYTES;
 
     /**
      * @param memory has {@code bytes} reserved; the receiver must close it

@@ -28,6 +28,7 @@ public final class CallTracer extends ServerStreamTracer {
     private @Nullable MemoryAccount account;
     private volatile boolean isClosed;
     private volatile boolean isParsedLater;
+    private volatile boolean awaitsRequest;
     /** When the broker began to wait for the client to send or read, or {@link #NOT_WAITING}. */
     private volatile long waitingSinceNanos = NOT_WAITING;
 
@@ -68,6 +69,11 @@ public final class CallTracer extends ServerStreamTracer {
         }
     }
 
+    /** Whether the only request of the call is still incomplete. */
+    boolean awaitsRequest() {
+        return awaitsRequest;
+    }
+
     /** Whether the client has failed to read, or to send the request of a unary call, for the timeout. */
     boolean isStalled(long nowNanos, long timeoutNanos) {
         long since = waitingSinceNanos;
@@ -104,6 +110,7 @@ public final class CallTracer extends ServerStreamTracer {
         MethodType type = call.getMethodDescriptor().getType();
         if (type.clientSendsOneMessage()) {
             // A unary request is due now, whereas a stream may stay idle indefinitely.
+            awaitsRequest = true;
             setStalled(true);
         }
     }
@@ -128,6 +135,7 @@ public final class CallTracer extends ServerStreamTracer {
     @Override
     public void inboundMessageRead(int sequence, long wireBytes, long plainBytes) {
         setStalled(false);
+        awaitsRequest = false;
         long bytes = finishMessage();
         if (isParsedLater) {
             unparsedBytes.addAndGet(bytes);

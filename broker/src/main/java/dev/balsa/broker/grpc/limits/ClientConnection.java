@@ -24,6 +24,8 @@ final class ClientConnection {
 
     private final AtomicLong unparsedBytes = new AtomicLong();
     private volatile long readingSinceNanos;
+    private volatile long receivedNanos;
+    private volatile long sentNanos;
     private volatile boolean isPaused;
     private volatile boolean isLarge;
 
@@ -34,6 +36,8 @@ final class ClientConnection {
     ClientConnection(String address, long openedNanos, Consumer<String> evict) {
         this.address = address;
         this.readingSinceNanos = openedNanos;
+        this.receivedNanos = openedNanos;
+        this.sentNanos = openedNanos;
         this.evict = evict;
     }
 
@@ -85,7 +89,17 @@ final class ClientConnection {
         isPaused = false;
     }
 
-    /** Whether any call has made no progress for the timeout. */
+    /** The client has sent another step of {@link dev.balsa.common.net.TransferProgress}. */
+    void received(long nowNanos) {
+        receivedNanos = nowNanos;
+    }
+
+    /** The client has read another step. */
+    void sent(long nowNanos) {
+        sentNanos = nowNanos;
+    }
+
+    /** Whether a call has waited for the timeout, while the connection has made no progress in that direction. */
     boolean isStalled(long nowNanos, long timeoutNanos) {
         if (isPaused) {
             return false;
@@ -94,9 +108,13 @@ final class ClientConnection {
         if (nowNanos - readingSince < timeoutNanos) {
             return false;
         }
-        boolean withMessages = isLarge;
+        // Stricter, since a sender that trickles can keep other connections paused.
+        boolean isReceiving = nowNanos - receivedNanos < timeoutNanos / 2;
+        boolean isSending = nowNanos - sentNanos < timeoutNanos;
+        boolean withMessages = isLarge && !isReceiving;
         for (CallTracer call : openCalls) {
-            if (call.isStalled(nowNanos, timeoutNanos)
+            boolean isMoving = call.awaitsRequest() ? isReceiving : isSending;
+            if ((!isMoving && call.isStalled(nowNanos, timeoutNanos))
                     || (withMessages && call.isMessageStalled(nowNanos, readingSince, timeoutNanos))) {
                 return true;
             }

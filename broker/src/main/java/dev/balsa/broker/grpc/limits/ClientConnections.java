@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.common.net.TransferProgress;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
@@ -79,6 +80,10 @@ public final class ClientConnections {
             tracer.streamClosed(Status.OK);
             closed(connection);
         });
+    }
+
+    TransferProgress progressOf(ClientConnection connection) {
+        return new TransferProgress(() -> connection.received(clock.nanos()), () -> connection.sent(clock.nanos()));
     }
 
     void readsResumed(ClientConnection connection) {

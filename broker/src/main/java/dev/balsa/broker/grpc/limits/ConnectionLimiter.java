@@ -97,7 +97,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             byAddress.remove(address, throttle.connection());
             connections.closed(throttle.connection());
         });
-        client.pipeline().addLast(throttle);
+        client.pipeline().addLast(connections.progressOf(throttle.connection()), throttle);
         ctx.fireChannelRead(client);
     }
 

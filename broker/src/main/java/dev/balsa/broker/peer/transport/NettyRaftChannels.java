@@ -3,7 +3,9 @@ package dev.balsa.broker.peer.transport;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.common.net.GrpcChannels;
+import dev.balsa.common.net.TcpKeepalive;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.util.concurrent.TimeUnit;
 
@@ -24,6 +26,15 @@ public final class NettyRaftChannels implements RaftChannels {
 
     @Override
     public ManagedChannel open(Endpoint address) {
+        return builder(address).build();
+    }
+
+    @Override
+    public ManagedChannel openForData(Endpoint address) {
+        return TcpKeepalive.watch(builder(address), settings.keepAliveTimeout()).build();
+    }
+
+    private NettyChannelBuilder builder(Endpoint address) {
         return GrpcChannels.builder(address, security)
                 .eventLoopGroup(loops.group())
                 .channelType(loops.clientType())
@@ -40,7 +51,6 @@ public final class NettyRaftChannels implements RaftChannels {
                 // retransmission backoff during a network partition.
                 .keepAliveTime(settings.keepAliveTime().toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveWithoutCalls(true)
-                .build();
+                .keepAliveWithoutCalls(true);
     }
 }

@@ -59,6 +59,7 @@ final class OutboundConnection implements PeerStream.Listener {
     private @Nullable PeerStream stream;
     private long attempt;
     private boolean isPeerSeen;
+    private boolean isHelloSent;
     private long connectingSinceNanos;
     private long lastSentNanos;
     private long nextWarningNanos;
@@ -228,6 +229,10 @@ final class OutboundConnection implements PeerStream.Listener {
         tasks.execute(() -> {
             if (from == stream && state == State.UP) {
                 drainQueue();
+            } else if (from == stream && !isHelloSent) {
+                // Stamped only now: the peer rejects journal positions that a probe has overtaken while this connected.
+                isHelloSent = true;
+                from.send(dependencies.admission().stamp(PeerHandshake.hello(dependencies.self(), type)));
             }
         });
     }
@@ -258,9 +263,12 @@ final class OutboundConnection implements PeerStream.Listener {
         attempt++;
         state = State.CONNECTING;
         connectingSinceNanos = dependencies.clock().nanos();
-        PeerStream opened = new PeerStream(dependencies.channels().open(target), this);
+        RaftChannels channels = dependencies.channels();
+        PeerStream opened = new PeerStream(
+                type == ConnectionType.DATA ? channels.openForData(target) : channels.open(target), this);
         stream = opened;
-        opened.open(dependencies.admission().stamp(PeerHandshake.hello(dependencies.self(), type)));
+        isHelloSent = false;
+        opened.open();
     }
 
     private void onEstablished() {

@@ -2,6 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
+import dev.balsa.common.net.TcpKeepalive;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
@@ -47,7 +48,7 @@ public final class PeerListeners {
             TransportSettings settings,
             EventLoops loops,
             Executor executor) {
-        return ListenerTransport.builder(
+        NettyServerBuilder builder = ListenerTransport.builder(
                         address,
                         tls,
                         new ReflectiveChannelFactory<>(loops.serverType()),
@@ -64,8 +65,8 @@ public final class PeerListeners {
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
                 .permitKeepAliveWithoutCalls(true)
                 .permitKeepAliveTime(MIN_PEER_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTime(settings.keepAliveTime().toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
+                .keepAliveTime(settings.keepAliveTime().toMillis(), TimeUnit.MILLISECONDS);
+        return TcpKeepalive.DEFAULT.watch(builder);
     }
 
     private record NonBlockingOnEventLoop(Executor others) implements ServerCallExecutorSupplier {

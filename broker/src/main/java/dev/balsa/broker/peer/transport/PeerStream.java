@@ -38,12 +38,15 @@ final class PeerStream {
         this.listener = listener;
     }
 
-    void open(PeerHello hello) {
+    void open() {
         Responses responses = new Responses();
         PeerServiceGrpc.newStub(channel)
                 .withOnReadyThreshold(ON_READY_THRESHOLD_BYTES)
                 .connect(responses);
         requests = responses.requests;
+    }
+
+    void send(PeerHello hello) {
         if (requests != null) {
             requests.onNext(ConnectRequest.newBuilder().setHello(hello).build());
         }

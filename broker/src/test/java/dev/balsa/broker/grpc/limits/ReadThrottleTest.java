@@ -27,7 +27,7 @@ class ReadThrottleTest {
     /** A connection, and one call on it whose message comes in parts. */
     private final class Client {
         private final ReadThrottle throttle = new ReadThrottle(connections, "client");
-        private final EmbeddedChannel channel = new EmbeddedChannel(throttle);
+        private final EmbeddedChannel channel = new EmbeddedChannel(connections.progressOf(throttle.connection()), throttle);
         private final CallTracer call = new CallTracer(connections);
 
         Client() {
@@ -37,7 +37,8 @@ class ReadThrottleTest {
 
         void sends(int bytes) {
             call.inboundWireSize(bytes);
-            channel.writeInbound(Unpooled.EMPTY_BUFFER);
+            channel.writeInbound(Unpooled.wrappedBuffer(new byte[bytes]));
+            channel.releaseInbound();
         }
 
         void beginsAnother(int bytes) {
@@ -279,5 +280,35 @@ class ReadThrottleTest {
         assertEquals(0, connections.budgets().requests().usedBytes());
         assertEquals(0, connections.budgets().responses().usedBytes());
         assertFalse(client.call.memory().reserveResponse(1), "a closed call cannot reserve memory");
+    }
+
+    @Test
+    void senderOnASlowLinkMayTakeAnyTimeForAMessage() {
+        Client slow = clients(1, 11 * PART).getFirst();
+        for (int second = 0; second < 100; second++) {
+            slow.sends(32 << 10);
+            advanceSeconds(1);
+            slow.isRead();
+            assertTrue(slow.channel.isOpen());
+        }
+    }
+
+    @Test
+    void readerOnASlowLinkIsKeptUntilItStopsReading() {
+        Client slow = new Client();
+        assertTrue(slow.call.memory().reserveResponse(RESPONSE_LIMIT));
+        slow.call.setStalled(true);
+        for (int second = 0; second < 74; second++) {
+            assertTrue(slow.channel.isOpen());
+            if (second <= 64) {
+                slow.channel.writeOutbound(Unpooled.wrappedBuffer(new byte[second == 0 ? 0 : 16 << 10]));
+            } else {
+                slow.sends(64 << 10);
+            }
+            assertFalse(new Client().call.memory().reserveResponse(1));
+            advanceSeconds(1);
+            slow.isRead();
+        }
+        assertFalse(slow.channel.isOpen());
     }
 }

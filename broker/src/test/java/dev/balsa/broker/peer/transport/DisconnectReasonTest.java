@@ -52,7 +52,8 @@ class DisconnectReasonTest {
                         ended.complete(status);
                     }
                 });
-        connection.open(HELLO);
+        connection.open();
+        connection.send(HELLO);
         return connection;
     }
 
@@ -103,7 +104,8 @@ class DisconnectReasonTest {
                             ended.complete(status);
                         }
                     });
-            connection.open(HELLO);
+            connection.open();
+        connection.send(HELLO);
             Socket client = socket.accept();
             Socket server = new Socket("127.0.0.1", broker.port());
             Thread.ofPlatform().daemon().start(() -> relay(client, server));
