@@ -11,7 +11,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 
-/** Binds {@code kafka.listener}. */
+/** Binds a listener for Kafka clients. */
 public final class KafkaListener implements ListenerExtension {
     @Override
     public Bound bind(InetSocketAddress address, EventLoops loops, ListenerDependencies dependencies)

@@ -98,7 +98,7 @@ public final class CommonMessages {
                 error.getMessage(),
                 error.getDefinitelyNotWritten() && reason.isDefinite(),
                 error.hasLeader()
-                        ? new LeaderAddress(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch())
+                        ? new LeaderAddress(hint.getLeaderId(), hint.getLeaderEpoch())
                         : null,
                 error.getRetryAfterMs(),
                 error.getMetadataMap());
@@ -109,10 +109,10 @@ public final class CommonMessages {
         return new Result.Failed<>(toFailure(error));
     }
 
+    /** The hint has no address yet, since that depends on the listener through which it leaves. */
     public static LeaderHint toHint(LeaderAddress leader) {
         return LeaderHint.newBuilder()
                 .setLeaderId(leader.leaderId())
-                .setEndpoint(leader.endpoint())
                 .setLeaderEpoch(leader.leaderEpoch())
                 .build();
     }

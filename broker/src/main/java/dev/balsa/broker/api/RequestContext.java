@@ -11,8 +11,13 @@ public interface RequestContext extends ClientIdentity {
     /** The {@link #sequence} of a request whose order is unknown. */
     int UNORDERED = -1;
 
-    /** The name of the listener that received the request. */
+    /** The name of the listener that received the request: in upper case, except for {@code http} and {@code peer}. */
     String listener();
+
+    /** Whether the client speaks the Kafka protocol. */
+    default boolean speaksKafka() {
+        return false;
+    }
 
     /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
     long remainingNanos();

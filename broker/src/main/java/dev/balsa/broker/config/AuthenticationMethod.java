@@ -9,5 +9,10 @@ public enum AuthenticationMethod {
     /** A signed JSON Web Token (RFC 7519). */
     JWT,
     /** No credentials at all. */
-    ANONYMOUS
+    ANONYMOUS;
+
+    /** Whether the client sends a secret, which a Kafka client does in a SASL exchange. */
+    public boolean usesSasl() {
+        return this == PASSWORD || this == JWT;
+    }
 }

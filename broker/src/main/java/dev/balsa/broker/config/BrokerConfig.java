@@ -62,6 +62,33 @@ public final class BrokerConfig {
         return setting(key).source();
     }
 
+    /** Whether the file, the environment or the command line sets the option. */
+    public boolean isSet(ConfigKey<?> key) {
+        return source(key) != ConfigSource.DEFAULT;
+    }
+
+    /** Whether the option is set for this one listener. */
+    public boolean isSetFor(String listener, ConfigKey<?> key) {
+        return settings.containsKey(ListenerKeys.prefixed(listener, key));
+    }
+
+    /** Returns the configuration in which the options of one listener replace the general ones. */
+    public BrokerConfig forListener(String name) {
+        Map<String, Setting> merged = new TreeMap<>(settings);
+        for (ConfigKey<?> key : ListenerKeys.PER_LISTENER.values()) {
+            merged.put(key.name(), settings.getOrDefault(ListenerKeys.prefixed(name, key), setting(key)));
+        }
+        return new BrokerConfig(catalog, merged);
+    }
+
+    /** Returns the options that are set for single listeners, under their prefixed names. */
+    public List<ConfigKey<?>> listenerOverrides() {
+        return settings.keySet().stream()
+                .sorted()
+                .flatMap(name -> ListenerKeys.override(name).stream())
+                .toList();
+    }
+
     /** Returns the options that are set, with sizes in bytes. */
     public SortedMap<String, String> explicit() {
         SortedMap<String, String> explicit = new TreeMap<>();

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Defines the options of the configuration file that the core reads, except for {@link TlsKeys}. */
+/** Defines the options of the configuration file that the core reads, except for TLS and named listeners. */
 public final class BrokerKeys {
     /** Filled while the constants are initialized. */
     private static final List<ConfigKey<?>> DECLARED = new ArrayList<>();
@@ -36,8 +36,11 @@ public final class BrokerKeys {
             ConfigType.list(ConfigType.text(4_096)),
             "",
             "Data directories that were formatted together, each with its journal. Either this or log.dir must be set.");
-    public static final ConfigKey<Endpoint> LISTENER =
-            key("listener", ConfigType.endpoint(), "127.0.0.1:9092", "Address to listen on for client connections.");
+    public static final ConfigKey<Optional<Endpoint>> LISTENER = key(
+            "listener",
+            ConfigType.optional(ConfigType.endpoint()),
+            "127.0.0.1:9092",
+            "Address to listen on for gRPC clients. Defines the listener GRPC.");
     public static final ConfigKey<Optional<Endpoint>> ADVERTISED_LISTENER = key(
             "advertised.listener",
             ConfigType.optional(ConfigType.endpoint()),
@@ -57,7 +60,7 @@ public final class BrokerKeys {
             "kafka.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Address to listen on for Kafka clients. Set it on every broker or on none. balsa up sets it to the client"
+            "Address to listen on for Kafka clients. Defines the listener KAFKA. Set it on every broker or on none. balsa up sets it to the client"
                     + " port plus 300.");
     public static final ConfigKey<Optional<Endpoint>> ADVERTISED_KAFKA_LISTENER = key(
             "advertised.kafka.listener",

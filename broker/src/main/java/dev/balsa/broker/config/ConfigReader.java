@@ -75,7 +75,7 @@ public final class ConfigReader {
         Stream.concat(keys.keySet().stream(), KafkaOption.ALL.keySet().stream())
                 .forEach(key -> names.put(EnvironmentNames.of(key), key));
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
-            String key = names.get(variable.getKey());
+            String key = EnvironmentNames.listenerOverride(variable.getKey()).orElse(names.get(variable.getKey()));
             if (key != null) {
                 set(key, variable.getValue(), ConfigSource.ENVIRONMENT, variable.getKey() + ": ");
             } else if (EnvironmentNames.mayBeOption(variable.getKey())) {
@@ -108,7 +108,7 @@ public final class ConfigReader {
     }
 
     private void set(String name, String text, ConfigSource source, String errorPrefix) {
-        ConfigKey<?> key = keys.get(name);
+        ConfigKey<?> key = ListenerKeys.override(name).orElse(keys.get(name));
         KafkaOption unused = KafkaOption.of(name).orElse(null);
         if (key == null && unused != null) {
             try {
@@ -123,6 +123,11 @@ public final class ConfigReader {
         }
         if (key == null && catalog.dynamic().containsKey(name)) {
             problems.add(errorPrefix + name + " can be set only at run time; remove it, and use `balsa config alter`");
+            return;
+        }
+        if (key == null && name.startsWith(ListenerKeys.PREFIX)) {
+            problems.add(errorPrefix + "unknown option '" + name + "'; listener.name.NAME. can be followed by "
+                    + String.join(", ", ListenerKeys.PER_LISTENER.keySet()));
             return;
         }
         if (key == null) {

@@ -1,7 +1,10 @@
 package dev.balsa.broker.config;
 
+import dev.balsa.common.config.ConfigKey;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Maps option names to environment variables: {@code log.dir} becomes {@code BALSA_LOG_DIR}. */
@@ -37,6 +40,21 @@ final class EnvironmentNames {
         return variable.startsWith(PREFIX)
                 && !NOT_OPTIONS.contains(variable.substring(PREFIX.length()))
                 && !SERVICE_LINK.matcher(variable).matches();
+    }
+
+    /** Returns the option for one listener that a variable sets. The listener's name may contain underscores. */
+    static Optional<String> listenerOverride(String variable) {
+        if (!variable.startsWith(of(ListenerKeys.PREFIX))) {
+            return Optional.empty();
+        }
+        for (ConfigKey<?> option : ListenerKeys.PER_LISTENER.values()) {
+            Matcher name =
+                    Pattern.compile(of(ListenerKeys.prefixed("([^=]+)", option))).matcher(variable);
+            if (name.matches()) {
+                return Optional.of(ListenerKeys.prefixed(name.group(1), option));
+            }
+        }
+        return Optional.empty();
     }
 
     static String of(String key) {

@@ -46,7 +46,7 @@ public final class OptionCatalog {
         List<ConfigKey<?>> otherDefaults = defaults.stream()
                 .filter(key -> !key.name().equals(BrokerKeys.MESSAGE_MAX_BYTES.name()))
                 .toList();
-        file = join(BrokerKeys.ALL, with(Trait.FILE), otherDefaults, TlsKeys.ALL)
+        file = join(BrokerKeys.ALL, ListenerKeys.ALL, with(Trait.FILE), otherDefaults, TlsKeys.ALL)
                 .toList();
         dynamic = ConfigKey.byName(
                 join(DynamicOptions.TOPIC_DEFAULTS, groupDefaults, with(Trait.DYNAMIC), kafka(KafkaOption::isDynamic)));

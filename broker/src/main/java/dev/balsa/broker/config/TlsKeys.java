@@ -14,7 +14,8 @@ public final class TlsKeys {
 
     public static final ConfigKey<Optional<Path>> CERTIFICATE = file(
             "ssl.certificate.location",
-            "PEM file with this node's certificate, followed by any intermediate CAs. If set, every listener requires TLS.");
+            "PEM file with this node's certificate, followed by any intermediate CAs. If set, every listener requires TLS,"
+                    + " unless listener.security.protocol.map says otherwise.");
     public static final ConfigKey<Optional<Path>> KEY =
             file("ssl.key.location", "PEM file with the unencrypted RSA or ECDSA key of ssl.certificate.location.");
     public static final ConfigKey<Optional<Path>> CLIENT_CA = file(
@@ -47,7 +48,18 @@ public final class TlsKeys {
             "authentication.methods",
             ConfigType.list(ConfigType.choice(AuthenticationMethod.class)),
             "anonymous",
-            "The accepted kinds of client credentials. All but anonymous need TLS.");
+            "The accepted kinds of client credentials. A listener accepts those that fit its security protocol.");
+    public static final ConfigKey<String> CLIENT_AUTH = key(
+            "ssl.client.auth",
+            ConfigType.choice(List.of("none", "requested", "required")),
+            "none",
+            "Whether an SSL listener asks for a client certificate; an alternative to authentication.methods. If it is"
+                    + " required for one SASL_SSL listener, its clients need both a certificate and a login (KIP-684).");
+    public static final ConfigKey<List<String>> SASL_MECHANISMS = key(
+            "sasl.enabled.mechanisms",
+            ConfigType.list(ConfigType.oneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")),
+            "",
+            "The mechanisms that a SASL listener offers to Kafka clients. If empty, all that authentication.methods allows.");
     public static final ConfigKey<String> JWKS_URL = key(
             "jwt.jwks.url",
             ConfigType.text(2_048),

@@ -226,7 +226,7 @@ public final class MetadataGroup implements Controller {
                         .withRetryAfterMs(200);
             }
             return Failure.of(ErrorReason.NOT_LEADER, "the active controller is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, broker.endpoint(), term));
+                    .withLeader(new LeaderAddress(leaderId, term));
         }
 
         @Override

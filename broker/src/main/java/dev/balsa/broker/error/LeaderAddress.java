@@ -4,12 +4,11 @@ package dev.balsa.broker.error;
  * A leader hint, which may be stale.
  *
  * @param leaderId broker id, -1 when unknown
- * @param endpoint host:port of its client listener, empty when unknown
  * @param leaderEpoch its Raft term, 0 when unknown
  */
-public record LeaderAddress(int leaderId, String endpoint, int leaderEpoch) {
+public record LeaderAddress(int leaderId, int leaderEpoch) {
     public static final int UNKNOWN_ID = -1;
-    public static final LeaderAddress UNKNOWN = new LeaderAddress(UNKNOWN_ID, "", 0);
+    public static final LeaderAddress UNKNOWN = new LeaderAddress(UNKNOWN_ID, 0);
 
     public boolean isKnown() {
         return leaderId != UNKNOWN_ID;

@@ -3,7 +3,8 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerSecurity;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.ChannelSecurity;
@@ -24,16 +25,18 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** Authenticates every call on the client listener, except health checks, before any of its messages is parsed. */
+/** Authenticates every call on a client listener, except health checks, before any of its messages is parsed. */
 final class CallAuthentication implements ServerInterceptor {
     private static final Attributes.Key<LoginSession> SESSION = Attributes.Key.create("login-session");
 
+    private final String listener;
     private final Authenticator authenticator;
     private final ScheduledExecutorService timer;
 
     /** @param timer ends the streams whose token expires */
-    CallAuthentication(Authenticator authenticator, ScheduledExecutorService timer) {
-        this.authenticator = authenticator;
+    CallAuthentication(ListenerSecurity security, ScheduledExecutorService timer) {
+        this.listener = security.name();
+        this.authenticator = security.authenticator();
         this.timer = timer;
     }
 
@@ -46,7 +49,7 @@ final class CallAuthentication implements ServerInterceptor {
                         ? address.getAddress().getHostAddress()
                         : "";
                 LoginSession session = authenticator.newSession(
-                        "grpc", host, BrokerTls.certificates(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+                        listener, host, ListenerTls.certificates(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
                 return connection.toBuilder().set(SESSION, session).build();
             }
         };

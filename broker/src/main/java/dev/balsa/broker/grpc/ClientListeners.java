@@ -8,8 +8,8 @@ import dev.balsa.broker.grpc.limits.ForwardedCalls;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.broker.security.BrokerSecurity;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerSecurity;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.TcpKeepalive;
@@ -67,15 +67,15 @@ public final class ClientListeners {
     /** @param executor runs all handlers except those of the data path, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
-            BrokerSecurity security,
+            ListenerSecurity security,
             EventLoops loops,
             Executor executor,
             ClientConnections connections,
             ConnectionBudget budget,
             int maxCallsPerConnection) {
-        BrokerTls certificates = security.tls();
+        ListenerTls certificates = security.tls();
         SslContext tls = certificates == null ? null : certificates.grpcListenerContext();
-        CallAuthentication authentication = new CallAuthentication(security.authenticator(), loops.group());
+        CallAuthentication authentication = new CallAuthentication(security, loops.group());
         ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), budget, tls);
         ChannelFactory<? extends ServerChannel> listeners = new ReflectiveChannelFactory<>(loops.serverType());
         ChannelFactory<ServerChannel> limited = () -> {

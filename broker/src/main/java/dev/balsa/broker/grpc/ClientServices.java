@@ -19,6 +19,7 @@ import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.time.InstantSource;
 import java.util.List;
@@ -34,16 +35,16 @@ public final class ClientServices {
      * @param responses encodes fetch responses; must not reject tasks
      */
     public static List<ServerServiceDefinition> of(
-            BrokerApi api, ForwardingCalls peers, Executor responses, InstantSource wallClock) {
+            BrokerApi api, ForwardingCalls peers, Executor responses, InstantSource wallClock, BrokerAddresses addresses) {
         BrokerIdentity identity = api.identity();
         Forwarder forwarder = new Forwarder(peers.requests());
         Forwarder groupForwarder = new Forwarder(peers.groups());
         MetadataMessages messages = new MetadataMessages(api.metadata());
         ProduceService produce = new ProduceService(identity, api.produce(), peers.requests(), wallClock);
         OffsetService offsets = new OffsetService(identity, api.offsets(), groupForwarder);
-        return List.of(
+        List<ServerServiceDefinition> services = List.of(
                 produce.bindService(),
-                new FetchService(identity, api.fetch(), api.replicaSelector(), peers.fetches(), responses)
+                new FetchService(identity, api.fetch(), api.replicaSelector(), addresses, peers.fetches(), responses)
                         .bindService(),
                 search(identity, api.search(), peers.fetches()),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).bindService(),
@@ -58,7 +59,7 @@ public final class ClientServices {
                                 groupForwarder,
                                 forwarder)
                         .bindService(),
-                new MetadataService(identity, api.metadata(), messages).bindService(),
+                new MetadataService(identity, api.metadata(), messages, addresses).bindService(),
                 new TopicService(identity, api.admin(), messages, forwarder).bindService(),
                 new PartitionService(identity, api.admin(), api.elections(), messages, forwarder).bindService(),
                 configs(identity, api.configs(), forwarder),
@@ -67,6 +68,7 @@ public final class ClientServices {
                 security(identity, api.security(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
+        return services.stream().map(service -> ServerInterceptors.intercept(service, addresses)).toList();
     }
 
     private static ServerServiceDefinition search(BrokerIdentity identity, SearchApi api, PeerCalls peers) {

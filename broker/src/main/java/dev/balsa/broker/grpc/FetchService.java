@@ -8,7 +8,6 @@ import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.api.fetch.ReplicaSelector;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.peer.PeerCalls;
@@ -53,16 +52,17 @@ final class FetchService implements BindableService {
     private final BrokerIdentity identity;
     private final FetchApi api;
     private final ReplicaSelector selector;
+    private final BrokerAddresses addresses;
     private final PeerCalls peers;
-
     private final FairExecutor responses;
+
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
-    FetchService(BrokerIdentity identity, FetchApi api, ReplicaSelector selector, PeerCalls peers, Executor executor) {
+    FetchService(BrokerIdentity identity, FetchApi api, ReplicaSelector selector, BrokerAddresses addresses, PeerCalls peers, Executor executor) {
         this.identity = identity;
         this.api = api;
         this.selector = selector;
+        this.addresses = addresses;
         this.peers = peers;
-
         this.responses = new FairExecutor(executor);
     }
 
@@ -89,7 +89,7 @@ final class FetchService implements BindableService {
         try {
             identity.checkCluster(request.getClusterId());
             boolean encoded = isEncoded(request.getFormat());
-            FetchApi.Request fetch = request(request);
+            FetchApi.Request fetch = request(request, call.listener());
             Consumer<FetchApi.Response> send = results -> {
                 if (!call.isCancelled()) {
                     SplicedMessage response = response(call, fetch, results, encoded);
@@ -207,7 +207,7 @@ final class FetchService implements BindableService {
                 isolation);
     }
 
-    private FetchApi.Request request(FetchRequest request) throws FailureException {
+    private FetchApi.Request request(FetchRequest request, String listener) throws FailureException {
         boolean linearizable = switch (request.getConsistency()) {
             case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER, FETCH_CONSISTENCY_FOLLOWER -> false;
             case FETCH_CONSISTENCY_LINEARIZABLE -> true;
@@ -232,7 +232,7 @@ final class FetchService implements BindableService {
                 isolation(request.getIsolationLevel()),
                 request.getConsistency() == FetchConsistency.FETCH_CONSISTENCY_FOLLOWER
                         ? selector.forRack(
-                                request.getNoForward() ? request.getRack() : "", BrokerRegistration::endpoint)
+                                request.getNoForward() ? request.getRack() : "", broker -> addresses.endpoint(broker.id(), listener))
                         : ReadPreference.LEADER);
     }
 
@@ -266,7 +266,7 @@ final class FetchService implements BindableService {
         };
     }
 
-    private static SplicedMessage response(
+    private SplicedMessage response(
             GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded) {
         SplicedMessage response = new SplicedMessage();
         List<Result<FetchedRecords>> results = fetched.results();
@@ -293,7 +293,7 @@ final class FetchService implements BindableService {
             } catch (FailureException e) {
                 result = new SplicedMessage()
                         .addAll(partition
-                                .setError(CommonMessages.toPartitionError(e.failure()))
+                                .setError(addresses.addTo(CommonMessages.toPartitionError(e.failure()), call.listener()))
                                 .build());
             }
             response.add(FetchResponse.PARTITIONS_FIELD_NUMBER, result);

@@ -19,11 +19,13 @@ final class MetadataService implements BindableService {
     private final BrokerIdentity identity;
     private final MetadataApi api;
     private final MetadataMessages messages;
+    private final BrokerAddresses addresses;
 
-    MetadataService(BrokerIdentity identity, MetadataApi api, MetadataMessages messages) {
+    MetadataService(BrokerIdentity identity, MetadataApi api, MetadataMessages messages, BrokerAddresses addresses) {
         this.identity = identity;
         this.api = api;
         this.messages = messages;
+        this.addresses = addresses;
     }
 
     @Override
@@ -44,19 +46,24 @@ final class MetadataService implements BindableService {
                 ? api.autoCreate(call, request.getTopicsList())
                 : CompletableFuture.completedFuture(Map.of());
         return created.thenCompose(failures ->
-                Futures.of(() -> response(request, api.describe(call, request.getTopicsList()), failures)));
+                Futures.of(() -> response(request, call.listener(), api.describe(call, request.getTopicsList()), failures)));
     }
 
     private GetMetadataResponse response(
-            GetMetadataRequest request, MetadataApi.View view, Map<String, Failure> creationErrors) {
+            GetMetadataRequest request, String listener, MetadataApi.View view, Map<String, Failure> creationErrors) {
         GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
                 .setClusterId(identity.clusterId())
+                .setListener(addresses.advertisedTo(listener))
                 .setControllerId(view.controllerId())
                 .setMetadataVersion(view.version());
         for (MetadataApi.Broker broker : view.brokers()) {
+            String endpoint = addresses.endpoint(broker.registration().id(), listener);
+            if (endpoint.isEmpty()) {
+                continue;
+            }
             response.addBrokersBuilder()
                     .setId(broker.registration().id())
-                    .setEndpoint(broker.registration().endpoint())
+                    .setEndpoint(endpoint)
                     .setRack(broker.registration().rack())
                     .setAlive(broker.alive());
         }

@@ -59,7 +59,7 @@ final class ServiceBuilder {
             if (brokerId != identity.brokerId()) {
                 throw new RedirectException(Failures.invalid("this is broker " + identity.brokerId()
                                 + "; send the request to broker " + brokerId + ", or allow forwarding")
-                        .withLeader(new LeaderAddress(brokerId, "", 0)));
+                        .withLeader(new LeaderAddress(brokerId, 0)));
             }
             return handler.handle(call, request);
         });

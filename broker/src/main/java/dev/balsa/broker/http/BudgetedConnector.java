@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.memory.HttpBudget;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ final class BudgetedConnector extends ServerConnector {
     private final Map<SelectableChannel, Admission> admissions = new ConcurrentHashMap<>();
 
     /** @param tls null for plaintext */
-    BudgetedConnector(Server server, HttpBudget budget, @Nullable BrokerTls tls, WrongPortLog wrongPorts) {
+    BudgetedConnector(Server server, HttpBudget budget, @Nullable ListenerTls tls, WrongPortLog wrongPorts) {
         super(server, 1, 1, HttpProtocols.factories(tls));
         this.budget = budget;
         this.wrongPorts = wrongPorts;

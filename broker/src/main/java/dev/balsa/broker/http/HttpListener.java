@@ -3,7 +3,7 @@ package dev.balsa.broker.http;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.http.ReadOnlyHandler.Reply;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayOutputStream;
@@ -68,7 +68,7 @@ public final class HttpListener {
      */
     public static HttpListener start(
             Endpoint endpoint,
-            @Nullable BrokerTls tls,
+            @Nullable ListenerTls tls,
             WrongPortLog wrongPorts,
             HttpBudget budget,
             NodeAccess node,

@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.memory.HttpBudget;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpStatus;
@@ -37,7 +37,7 @@ final class HttpProtocols {
     private HttpProtocols() {}
 
     /** @param tls null for plaintext */
-    static ConnectionFactory[] factories(@Nullable BrokerTls tls) {
+    static ConnectionFactory[] factories(@Nullable ListenerTls tls) {
         var http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setInputBufferSize(INPUT_BUFFER_BYTES);

@@ -1,14 +1,14 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.ListenerSecuritySettings;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Handler;
@@ -36,7 +36,7 @@ final class MetricsGuard extends Handler.Wrapper {
         }
         BrokerConfig config = node.config();
         boolean admitsEveryClient = !config.get(BrokerKeys.AUTHORIZATION_ENABLE)
-                && config.get(TlsKeys.METHODS).contains(AuthenticationMethod.ANONYMOUS);
+                && ListenerSecuritySettings.ofHttp(config, new ArrayList<>()).allowsAnonymous();
         if (admitsEveryClient || config.get(BrokerKeys.METRICS_ANONYMOUS_ENABLE)) {
             return super.handle(request, response, callback);
         }

@@ -2,6 +2,7 @@ package dev.balsa.broker.http;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.net.Endpoint;
 import java.util.List;
@@ -30,14 +31,14 @@ public record OriginGuard(Set<String> hosts, Set<String> origins) {
     private static final Pattern PORT = Pattern.compile(":\\d*$");
 
     public static OriginGuard of(BrokerConfig config) {
-        Stream<String> listeners = Stream.of(
+        Stream<Endpoint> others = Stream.of(
                         config.get(BrokerKeys.HTTP_LISTENER),
-                        Optional.of(config.get(BrokerKeys.LISTENER)),
                         Optional.of(config.get(BrokerKeys.PEER_LISTENER)),
-                        config.get(BrokerKeys.ADVERTISED_LISTENER),
                         config.get(BrokerKeys.ADVERTISED_PEER_LISTENER))
-                .flatMap(Optional::stream)
-                .map(Endpoint::host);
+                .flatMap(Optional::stream);
+        Stream<Endpoint> clients = ListenerConfig.all(config).stream()
+                .flatMap(listener -> Stream.of(listener.address(), listener.advertised()));
+        Stream<String> listeners = Stream.concat(others, clients).map(Endpoint::host);
         return new OriginGuard(
                 Stream.of(Stream.of("localhost"), listeners, config.get(BrokerKeys.HTTP_ALLOWED_HOSTS).stream())
                         .flatMap(names -> names)

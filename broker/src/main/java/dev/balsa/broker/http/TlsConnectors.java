@@ -1,6 +1,6 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
@@ -35,7 +35,7 @@ final class TlsConnectors {
     }
 
     /** Offers both protocols with ALPN. A client without it gets HTTP/1.1. */
-    static ConnectionFactory[] factories(BrokerTls tls, ConnectionFactory http1, ConnectionFactory http2) {
+    static ConnectionFactory[] factories(ListenerTls tls, ConnectionFactory http1, ConnectionFactory http2) {
         var alpn = new ALPNServerConnectionFactory(http2.getProtocol(), "http/1.1");
         alpn.setDefaultProtocol(http1.getProtocol());
         var ssl = new SslConnectionFactory(new CurrentEngines(tls), alpn.getProtocol());
@@ -45,7 +45,7 @@ final class TlsConnectors {
     /** Returns the chain that the client has presented, which is not validated yet; empty if there is none. */
     static List<X509Certificate> certificates(Request request) {
         EndPoint.SslSessionData session = session(request);
-        return BrokerTls.certificates(session == null ? null : session.sslSession());
+        return ListenerTls.certificates(session == null ? null : session.sslSession());
     }
 
     private static EndPoint.@Nullable SslSessionData session(Request request) {
@@ -54,9 +54,9 @@ final class TlsConnectors {
 
     /** Creates each connection's engine from the latest certificate. */
     private static final class CurrentEngines extends SslContextFactory.Server {
-        private final BrokerTls tls;
+        private final ListenerTls tls;
 
-        CurrentEngines(BrokerTls tls) {
+        CurrentEngines(ListenerTls tls) {
             this.tls = tls;
             setSslContext(tls.serverContext());
             setRenegotiationAllowed(false);

@@ -1,8 +1,11 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.config.ListenerProtocol;
+import dev.balsa.broker.config.SecurityProtocol;
 import dev.balsa.proto.internal.v1.BrokerRegistered;
 import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -11,29 +14,28 @@ import java.util.UUID;
  * A broker's registration with the controller.
  *
  * @param incarnation identifies its data directory
- * @param endpoint host:port of the client listener
+ * @param listeners those for gRPC and Kafka clients
  * @param peerEndpoint host:port of the peer listener
  * @param rack empty if unset
  * @param controllerOnly whether it hosts no partitions
  * @param features the feature levels that its version supports
- * @param kafkaEndpoint host:port of the Kafka listener; empty if it has none
  * @param topicDefaults the defaults of topic options in its configuration file
  */
 public record BrokerRegistration(
         int id,
         UUID incarnation,
-        String endpoint,
+        List<AdvertisedListener> listeners,
         String peerEndpoint,
         String rack,
         boolean controllerOnly,
         FeatureRange features,
-        String kafkaEndpoint,
         Map<String, String> topicDefaults) {
     public BrokerRegistration {
+        listeners = List.copyOf(listeners);
         topicDefaults = Collections.unmodifiableMap(new TreeMap<>(topicDefaults));
     }
 
-    /** The registration of a broker without a Kafka listener. */
+    /** The registration of a broker with one plaintext gRPC listener. */
     public BrokerRegistration(
             int id,
             UUID incarnation,
@@ -42,13 +44,23 @@ public record BrokerRegistration(
             String rack,
             boolean controllerOnly,
             FeatureRange features) {
-        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features, "", Map.of());
+        this(id, incarnation, List.of(new AdvertisedListener("GRPC", ListenerProtocol.GRPC, SecurityProtocol.PLAINTEXT, endpoint)), peerEndpoint, rack, controllerOnly, features, Map.of());
     }
 
-    /** The registration of a broker of this version without a Kafka listener. */
+    /** The registration of a broker of this version with one plaintext gRPC listener. */
     public BrokerRegistration(
             int id, UUID incarnation, String endpoint, String peerEndpoint, String rack, boolean controllerOnly) {
         this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, FeatureRange.SUPPORTED);
+    }
+
+    /** Returns the host:port for the clients of a listener; empty if this broker has no such listener. */
+    public String endpoint(ListenerProtocol protocol, String name) {
+        for (AdvertisedListener listener : listeners) {
+            if (listener.protocol() == protocol && listener.name().equals(name)) {
+                return listener.endpoint();
+            }
+        }
+        return "";
     }
 
     public ReplicaId replicaId() {
@@ -59,12 +71,11 @@ public record BrokerRegistration(
         return new BrokerRegistration(
                 message.getBrokerId(),
                 Ids.uuid(message.getIncarnation()),
-                message.getEndpoint(),
+                message.getListenersList().stream().map(AdvertisedListener::of).toList(),
                 message.getPeerEndpoint(),
                 message.getRack(),
                 message.getControllerOnly(),
                 new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel()),
-                message.getKafkaEndpoint(),
                 message.getTopicDefaultsMap());
     }
 
@@ -72,13 +83,12 @@ public record BrokerRegistration(
         return BrokerRegistered.newBuilder()
                 .setBrokerId(id)
                 .setIncarnation(Ids.toMessage(incarnation))
-                .setEndpoint(endpoint)
+                .addAllListeners(listeners.stream().map(AdvertisedListener::toMessage).toList())
                 .setPeerEndpoint(peerEndpoint)
                 .setRack(rack)
                 .setControllerOnly(controllerOnly)
                 .setMinFeatureLevel(features.min())
                 .setMaxFeatureLevel(features.max())
-                .setKafkaEndpoint(kafkaEndpoint)
                 .putAllTopicDefaults(topicDefaults)
                 .build();
     }

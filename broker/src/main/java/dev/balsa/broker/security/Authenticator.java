@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the credentials of a client into a principal, for every listener. Thread-safe; never blocks the caller. */
+/** Turns the credentials of a client into a principal, for one listener. Thread-safe; never blocks the caller. */
 public final class Authenticator {
     /** The origin of a login. */
     record Client(String listener, String host, List<X509Certificate> chain) {}
@@ -41,7 +42,9 @@ public final class Authenticator {
     private static final long BUSY_RETRY_MS = 200;
 
     private final Set<AuthenticationMethod> methods;
-    private final @Nullable BrokerTls tls;
+    private final Set<String> saslMechanisms;
+    private final boolean requiresCertificate;
+    private final @Nullable ListenerTls tls;
     private final @Nullable TokenVerifier tokens;
     private final UserDirectory users;
     private final LoginThrottle throttle;
@@ -49,14 +52,16 @@ public final class Authenticator {
     private final InstantSource clock;
 
     Authenticator(
-            SecuritySettings settings,
-            @Nullable BrokerTls tls,
+            ListenerSecuritySettings settings,
+            @Nullable ListenerTls tls,
             UserDirectory users,
             LoginThrottle throttle,
             Workers workers,
             InstantSource clock) {
-        SecuritySettings.Jwt jwt = settings.jwt();
+        ListenerSecuritySettings.Jwt jwt = settings.jwt();
         this.methods = settings.methods();
+        this.saslMechanisms = settings.saslMechanisms();
+        this.requiresCertificate = settings.requiresCertificate();
         this.tls = tls;
         this.tokens = jwt == null ? null : new TokenVerifier(jwt, clock);
         this.users = users;
@@ -74,6 +79,11 @@ public final class Authenticator {
         return methods.contains(method);
     }
 
+    /** The mechanisms to offer to a Kafka client. */
+    public Set<String> saslMechanisms() {
+        return saslMechanisms;
+    }
+
     /** The limit on failed logins, for a listener that runs an exchange of its own, such as SCRAM. */
     public LoginThrottle throttle() {
         return throttle;
@@ -83,14 +93,14 @@ public final class Authenticator {
      * Starts the authentication session of one connection.
      *
      * @param host the client's IP address
-     * @param chain from {@link BrokerTls#certificates}
+     * @param chain from {@link ListenerTls#certificates}
      */
     public LoginSession newSession(String listener, String host, List<X509Certificate> chain) {
         return new LoginSession(this, new Client(listener, host, chain));
     }
 
     /**
-     * Audits the certificate that has failed a handshake of {@link BrokerTls#kafkaListenerContext}.
+     * Audits the certificate that has failed a handshake of {@link ListenerTls#kafkaListenerContext}.
      *
      * @return why the certificate was rejected; empty if the error has another cause
      */
@@ -116,10 +126,18 @@ public final class Authenticator {
     }
 
     CompletableFuture<Principal> authenticate(Client client, @Nullable String authorization) {
+        if (requiresCertificate && (tls == null || client.chain().isEmpty())) {
+            return Futures.failed(ErrorReason.CREDENTIALS_MISSING, "this listener requires a client certificate");
+        }
         if (authorization != null && isEnabled()) {
             Credentials credentials = Credentials.parse(authorization);
             Executor worker = credentials instanceof Credentials.Token ? workers.tokens() : workers.passwords();
-            return attempt(client, credentials.user(), worker, () -> verify(credentials));
+            return attempt(client, credentials.user(), worker, () -> {
+                if (requiresCertificate) {
+                    validate(Objects.requireNonNull(tls), client);
+                }
+                return verify(credentials);
+            });
         }
         if (tls != null
                 && accepts(AuthenticationMethod.CERTIFICATE)
@@ -195,7 +213,12 @@ public final class Authenticator {
         };
     }
 
-    private static Principal verify(BrokerTls tls, Client client) throws FailureException {
+    private static Principal verify(ListenerTls tls, Client client) throws FailureException {
+        validate(tls, client);
+        return principal(CommonName.of(client.chain().getFirst()));
+    }
+
+    private static void validate(ListenerTls tls, Client client) throws FailureException {
         try {
             tls.validateClient(client.chain());
         } catch (CertificateException e) {
@@ -203,7 +226,6 @@ public final class Authenticator {
                     HandshakeErrors.isExpired(e) ? ErrorReason.CREDENTIALS_EXPIRED : ErrorReason.CREDENTIALS_INVALID,
                     "the client certificate " + Printable.of(HandshakeErrors.describeCertificate(e)));
         }
-        return principal(CommonName.of(client.chain().getFirst()));
     }
 
     private static Principal principal(String user) throws FailureException {
@@ -218,7 +240,7 @@ public final class Authenticator {
     }
 
     private String accepted() {
-        return "this broker accepts only: "
+        return "this listener accepts only: "
                 + methods.stream()
                         .sorted()
                         .map(method -> method.name().toLowerCase(Locale.ROOT))

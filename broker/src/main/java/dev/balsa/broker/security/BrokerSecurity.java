@@ -2,10 +2,14 @@ package dev.balsa.broker.security;
 
 import dev.balsa.broker.config.AuthenticationMethod;
 import java.io.IOException;
-import java.time.Instant;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -13,8 +17,11 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Owns the TLS contexts and the authenticator of a node, and their threads. Without TLS it has no threads. */
+/** Owns the TLS contexts and authenticators of a node's listeners, and their threads. An open node has none. */
 public final class BrokerSecurity implements AutoCloseable {
+    /** How long before its expiry a certificate is reported. */
+    public static final Duration EXPIRY_WARNING = Duration.ofDays(7);
+
     /**
      * @param timers creates a single-threaded scheduler with the given name
      * @param workers creates a single-threaded executor with the given name and a bounded queue
@@ -25,69 +32,83 @@ public final class BrokerSecurity implements AutoCloseable {
             Function<String, ScheduledExecutorService> timers,
             Function<String, ExecutorService> workers) {}
 
-    private final @Nullable BrokerTls tls;
-    private final Authenticator authenticator;
+    private final Map<String, ListenerSecurity> listeners = new LinkedHashMap<>();
+    private final List<TlsFiles<?>> files = new ArrayList<>();
+    private final List<ExecutorService> threads = new ArrayList<>();
+    private final @Nullable PeerTls peerTls;
     private final WrongPortLog wrongPorts;
-    private final List<ExecutorService> threads;
 
-    private BrokerSecurity(
-            @Nullable BrokerTls tls,
-            Authenticator authenticator,
-            WrongPortLog wrongPorts,
-            List<ExecutorService> threads) {
-        this.tls = tls;
-        this.authenticator = authenticator;
+    private BrokerSecurity(@Nullable PeerTls peerTls, WrongPortLog wrongPorts) {
+        this.peerTls = peerTls;
         this.wrongPorts = wrongPorts;
-        this.threads = threads;
+        if (peerTls != null) {
+            files.add(peerTls.files());
+        }
     }
 
-    /** Plaintext, and every client is anonymous. */
+    /** Plaintext between brokers, and no client listeners. */
     public static BrokerSecurity none() {
-        return plaintext(WrongPortLog.silent());
-    }
-
-    private static BrokerSecurity plaintext(WrongPortLog wrongPorts) {
-        Authenticator anonymous = new Authenticator(
-                new SecuritySettings(null, Set.of(AuthenticationMethod.ANONYMOUS), null),
-                null,
-                UserDirectory.EMPTY,
-                new LoginThrottle(() -> 0),
-                new Authenticator.Workers(Runnable::run, Runnable::run),
-                InstantSource.fixed(Instant.EPOCH));
-        return new BrokerSecurity(null, anonymous, wrongPorts, List.of());
+        return new BrokerSecurity(null, WrongPortLog.silent());
     }
 
     /** @throws IOException if the PEM files are unusable */
     public static BrokerSecurity start(
             SecuritySettings settings, UserDirectory users, WrongPortLog wrongPorts, Dependencies dependencies)
             throws IOException {
-        SecuritySettings.Tls files = settings.tls();
-        if (files == null) {
-            return plaintext(wrongPorts);
+        InstantSource clock = dependencies.wallClock();
+        Map<String, ListenerTls> tls = new LinkedHashMap<>();
+        for (var listener : settings.listeners().entrySet()) {
+            if (listener.getValue().tls() != null) {
+                tls.put(listener.getKey(), new ListenerTls(listener.getKey(), listener.getValue(), clock));
+            }
         }
-        BrokerTls tls = new BrokerTls(files, settings.methods(), dependencies.wallClock());
-        ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
+        SecuritySettings.PeerFiles peer = settings.peerTls();
+        var security = new BrokerSecurity(peer == null ? null : new PeerTls(peer, clock), wrongPorts);
+        tls.values().forEach(listener -> security.files.add(listener.files()));
+        Authenticator.Workers workers = security.startThreads(settings, dependencies);
+        // Shared, so that more listeners do not allow more guesses.
+        var throttle = new LoginThrottle(dependencies.nanos());
+        settings.listeners().forEach((name, listener) -> {
+            var authenticator = new Authenticator(listener, tls.get(name), users, throttle, workers, clock);
+            security.listeners.put(name, new ListenerSecurity(name, tls.get(name), authenticator, wrongPorts));
+        });
+        return security;
+    }
+
+    private Authenticator.Workers startThreads(SecuritySettings settings, Dependencies dependencies) {
+        if (!files.isEmpty()) {
+            ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
+            threads.add(timer);
+            int intervalMs = settings.reloadIntervalMs();
+            var _ = timer.scheduleWithFixedDelay(
+                    () -> files.forEach(TlsFiles::reload), intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+        }
+        if (settings.listeners().values().stream()
+                .flatMap(listener -> listener.methods().stream())
+                .noneMatch(AuthenticationMethod::usesSasl)) {
+            return new Authenticator.Workers(Runnable::run, Runnable::run);
+        }
         ExecutorService passwords = dependencies.workers().apply("balsa-passwords-");
         ExecutorService tokens = dependencies.workers().apply("balsa-tokens-");
-        Authenticator authenticator = new Authenticator(
-                settings,
-                tls,
-                users,
-                new LoginThrottle(dependencies.nanos()),
-                new Authenticator.Workers(passwords, tokens),
-                dependencies.wallClock());
-        int intervalMs = files.reloadIntervalMs();
-        var _ = timer.scheduleWithFixedDelay(tls::reload, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
-        return new BrokerSecurity(tls, authenticator, wrongPorts, List.of(timer, passwords, tokens));
+        threads.addAll(List.of(passwords, tokens));
+        return new Authenticator.Workers(passwords, tokens);
     }
 
-    /** Returns null if the listeners use plaintext. */
-    public @Nullable BrokerTls tls() {
-        return tls;
+    /** Returns null if brokers connect to each other in plaintext. */
+    public @Nullable PeerTls peerTls() {
+        return peerTls;
     }
 
-    public Authenticator authenticator() {
-        return authenticator;
+    /** @param name of one of this node's client listeners, or {@code http} if it has that listener */
+    public ListenerSecurity listener(String name) {
+        return Objects.requireNonNull(listeners.get(name), name);
+    }
+
+    /** The time until the first of this node's certificates expires; negative afterwards, and empty without TLS. */
+    public OptionalLong remainingValidityMs() {
+        return files.stream()
+                .mapToLong(listener -> listener.remainingValidity().toMillis())
+                .min();
     }
 
     public WrongPortLog wrongPorts() {

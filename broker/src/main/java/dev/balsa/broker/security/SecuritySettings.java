@@ -1,95 +1,77 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.common.config.ConfigKey;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.TlsKeys;
-import dev.balsa.common.config.ConfigKey;
-import java.net.MalformedURLException;
-import java.net.URI;
-import java.net.URL;
+import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ListenerConfig;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /**
- * The options for TLS and authentication, checked against each other.
+ * The options for TLS and authentication of all listeners, checked against each other.
  *
- * @param tls null if the listeners use plaintext
- * @param jwt null unless tokens are accepted
+ * @param listeners by name, including {@link ListenerConfig#HTTP} if the node has that listener
+ * @param peerTls null if brokers connect to each other in plaintext
  */
 public record SecuritySettings(
-        @Nullable Tls tls,
-        Set<AuthenticationMethod> methods,
-        @Nullable Jwt jwt) {
-    /** @param clientCa null if there is none */
-    public record Tls(
-            Path certificate,
-            Path key,
-            @Nullable Path clientCa,
-            Path peerCertificate,
-            Path peerKey,
-            Path peerCa,
-            Set<String> peerNames,
-            boolean coversHttp,
-            int reloadIntervalMs) {
+        Map<String, ListenerSecuritySettings> listeners, @Nullable PeerFiles peerTls, int reloadIntervalMs) {
+    /** @param clientCas the CAs of all client listeners, whose certificates must not pass for a broker's */
+    public record PeerFiles(Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas) {
         List<Path> files() {
-            return Stream.concat(
-                            Stream.of(certificate, key, peerCertificate, peerKey, peerCa), Stream.ofNullable(clientCa))
-                    .distinct()
+            return Stream.concat(Stream.of(certificate, key, ca), clientCas.stream())
                     .toList();
         }
     }
 
-    public record Jwt(URL keys, String issuer, String audience, String principalClaim) {}
-
     /** @param problems receives the conflicts; the result is valid only if there are none */
-    public static SecuritySettings of(BrokerConfig config, List<String> problems) {
-        Set<AuthenticationMethod> methods = Set.copyOf(config.get(TlsKeys.METHODS));
-        if (methods.isEmpty()) {
-            problems.add("authentication.methods is empty; name at least one method, or anonymous");
-        } else if (!methods.equals(Set.of(AuthenticationMethod.ANONYMOUS))
-                && config.get(TlsKeys.CERTIFICATE).isEmpty()) {
-            problems.add("authentication.methods needs TLS; set ssl.certificate.location");
+    public static SecuritySettings of(BrokerConfig config, List<ListenerConfig> clients, List<String> problems) {
+        Map<String, ListenerSecuritySettings> listeners = new LinkedHashMap<>();
+        clients.forEach(listener -> listeners.put(listener.name(), ListenerSecuritySettings.of(listener, problems)));
+        if (config.get(BrokerKeys.HTTP_LISTENER).isPresent()) {
+            listeners.put(ListenerConfig.HTTP, ListenerSecuritySettings.ofHttp(config, problems));
         }
-        if (methods.contains(AuthenticationMethod.CERTIFICATE)
-                && config.get(TlsKeys.CLIENT_CA).isEmpty()) {
-            problems.add("authentication.methods names certificate; set ssl.ca.location to the CAs of the clients");
-        }
+        List<Path> clientCas = listeners.keySet().stream()
+                .flatMap(name -> config.forListener(name).get(TlsKeys.CLIENT_CA).stream())
+                .distinct()
+                .toList();
         return new SecuritySettings(
-                tls(config, problems),
-                methods,
-                methods.contains(AuthenticationMethod.JWT) ? jwt(config, problems) : null);
-    }
-
-    private static @Nullable Tls tls(BrokerConfig config, List<String> problems) {
-        requireWith(config, TlsKeys.CERTIFICATE, List.of(TlsKeys.KEY, TlsKeys.PEER_CA), problems);
-        requireWith(config, TlsKeys.PEER_CERTIFICATE, List.of(TlsKeys.PEER_KEY, TlsKeys.CERTIFICATE), problems);
-        requireWith(config, TlsKeys.PEER_KEY, List.of(TlsKeys.PEER_CERTIFICATE), problems);
-        for (ConfigKey<Optional<Path>> key : List.of(TlsKeys.KEY, TlsKeys.CLIENT_CA, TlsKeys.PEER_CA)) {
-            requireWith(config, key, List.of(TlsKeys.CERTIFICATE), problems);
-        }
-        Path certificate = config.get(TlsKeys.CERTIFICATE).orElse(null);
-        Path key = config.get(TlsKeys.KEY).orElse(null);
-        Path peerCa = config.get(TlsKeys.PEER_CA).orElse(null);
-        if (certificate == null || key == null || peerCa == null) {
-            return null;
-        }
-        return new Tls(
-                certificate,
-                key,
-                config.get(TlsKeys.CLIENT_CA).orElse(null),
-                config.get(TlsKeys.PEER_CERTIFICATE).orElse(certificate),
-                config.get(TlsKeys.PEER_KEY).orElse(key),
-                peerCa,
-                Set.copyOf(config.get(TlsKeys.PEER_NAMES)),
-                config.get(TlsKeys.HTTP_ENABLE),
+                Collections.unmodifiableMap(listeners),
+                peerTls(config, clientCas, problems),
                 config.get(TlsKeys.RELOAD_INTERVAL_MS));
     }
 
-    private static void requireWith(
+    /** @param name of one of this node's listeners */
+    public ListenerSecuritySettings listener(String name) {
+        return Objects.requireNonNull(listeners.get(name), name);
+    }
+
+    private static @Nullable PeerFiles peerTls(BrokerConfig config, List<Path> clientCas, List<String> problems) {
+        requireWith(config, TlsKeys.CERTIFICATE, List.of(TlsKeys.KEY, TlsKeys.PEER_CA), problems);
+        requireWith(config, TlsKeys.PEER_CERTIFICATE, List.of(TlsKeys.PEER_KEY, TlsKeys.PEER_CA), problems);
+        requireWith(config, TlsKeys.PEER_KEY, List.of(TlsKeys.PEER_CERTIFICATE), problems);
+        Optional<Path> certificate = config.get(TlsKeys.PEER_CERTIFICATE).or(() -> config.get(TlsKeys.CERTIFICATE));
+        if (certificate.isEmpty()) {
+            requireWith(config, TlsKeys.PEER_CA, List.of(TlsKeys.PEER_CERTIFICATE), problems);
+        }
+        Optional<Path> key = config.get(TlsKeys.PEER_KEY).or(() -> config.get(TlsKeys.KEY));
+        Optional<Path> ca = config.get(TlsKeys.PEER_CA);
+        if (certificate.isEmpty() || key.isEmpty() || ca.isEmpty()) {
+            return null;
+        }
+        return new PeerFiles(
+                certificate.get(), key.get(), ca.get(), Set.copyOf(config.get(TlsKeys.PEER_NAMES)), clientCas);
+    }
+
+    static void requireWith(
             BrokerConfig config,
             ConfigKey<Optional<Path>> key,
             List<ConfigKey<Optional<Path>>> needed,
@@ -99,33 +81,5 @@ public record SecuritySettings(
                 problems.add(key.name() + " is set, but " + other.name() + " is not; set both");
             }
         }
-    }
-
-    private static @Nullable Jwt jwt(BrokerConfig config, List<String> problems) {
-        for (ConfigKey<String> key : List.of(TlsKeys.JWT_ISSUER, TlsKeys.JWT_AUDIENCE, TlsKeys.JWT_PRINCIPAL_CLAIM)) {
-            if (config.get(key).isEmpty()) {
-                problems.add("authentication.methods names jwt; set " + key.name());
-            }
-        }
-        String keys = config.get(TlsKeys.JWKS_URL);
-        if (!keys.startsWith("https:") && !keys.startsWith("file:")) {
-            problems.add("authentication.methods names jwt; set jwt.jwks.url to an https: or file: URL");
-            return null;
-        }
-        try {
-            return new Jwt(
-                    URI.create(keys).toURL(),
-                    config.get(TlsKeys.JWT_ISSUER),
-                    config.get(TlsKeys.JWT_AUDIENCE),
-                    config.get(TlsKeys.JWT_PRINCIPAL_CLAIM));
-        } catch (MalformedURLException | IllegalArgumentException e) {
-            problems.add("jwt.jwks.url is malformed: " + e.getMessage());
-            return null;
-        }
-    }
-
-    /** Whether a client without credentials is served. */
-    public boolean allowsAnonymous() {
-        return methods.contains(AuthenticationMethod.ANONYMOUS);
     }
 }

@@ -15,94 +15,67 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS contexts that result from one consistent state of the PEM files.
+ * The TLS contexts of a client listener that result from one consistent state of its PEM files.
  *
  * @param clientCa null if there is none
- * @param expiry when the first of this node's certificates expires
+ * @param expiry when the certificate expires
  */
 record TlsContexts(
         SslContext grpcListener,
         SslContext kafkaListener,
         SSLContext httpListener,
-        SslContext peerListener,
-        SslContext peerChannels,
         @Nullable X509ExtendedTrustManager clientCa,
         Instant expiry) {
     static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
-    /** @throws IOException if a file is unusable, or the other brokers would reject this one */
-    static TlsContexts load(SecuritySettings.Tls files, Set<AuthenticationMethod> methods, Consumer<String> onRejected)
-            throws IOException {
+    /** @throws IOException if a file is unusable */
+    static TlsContexts load(ListenerSecuritySettings.Tls files, ListenerSecuritySettings settings) throws IOException {
         TlsIdentity own = TlsIdentity.read(files.certificate(), files.key());
-        TlsIdentity peer = TlsIdentity.read(files.peerCertificate(), files.peerKey());
         Path clientCaFile = files.clientCa();
         List<X509Certificate> clientCas =
                 clientCaFile == null ? List.of() : Pem.read(clientCaFile).certificates();
         X509ExtendedTrustManager clientCa = clientCas.isEmpty() ? null : Trust.of(clientCas);
-        PeerTrust peers = new PeerTrust(
-                Trust.of(Pem.read(files.peerCa()).certificates()), clientCa, files.peerNames(), onRejected);
-        checkUsable(files, own, peer, peers);
+        checkValidity(files, own);
 
-        ClientAuth clientAuth =
-                methods.contains(AuthenticationMethod.CERTIFICATE) ? ClientAuth.OPTIONAL : ClientAuth.NONE;
+        ClientAuth clientAuth = settings.wantsCertificate() ? ClientAuth.OPTIONAL : ClientAuth.NONE;
         DeferredTrust clients = new DeferredTrust(List.of());
         return new TlsContexts(
                 GrpcSslContexts.configure(server(own, clients, clientAuth)).build(),
                 server(
                                 own,
                                 clientCa == null ? clients : new ImmediateTrust(clientCa),
-                                methods.equals(Set.of(AuthenticationMethod.CERTIFICATE))
+                                settings.requiresCertificate() || settings.methods().equals(Set.of(AuthenticationMethod.CERTIFICATE))
                                         ? ClientAuth.REQUIRE
                                         : clientAuth)
                         .build(),
                 // With the CAs advertised, a browser prompts only if it has a matching certificate.
                 jdkServer(own, new DeferredTrust(clientCas)),
-                GrpcSslContexts.configure(server(peer, peers, ClientAuth.REQUIRE))
-                        .build(),
-                GrpcSslContexts.forClient()
-                        .keyManager(peer.keyManagers())
-                        .trustManager(peers)
-                        .protocols(PROTOCOLS)
-                        .endpointIdentificationAlgorithm("HTTPS")
-                        .build(),
                 clientCa,
-                Collections.min(List.of(expiry(own), expiry(peer))));
+                expiry(own));
     }
 
-    private static void checkUsable(SecuritySettings.Tls files, TlsIdentity own, TlsIdentity peer, PeerTrust peers)
-            throws IOException {
+    private static void checkValidity(ListenerSecuritySettings.Tls files, TlsIdentity own) throws IOException {
         try {
             own.certificate().checkValidity();
         } catch (CertificateException e) {
             throw new IOException(
                     "the certificate in " + files.certificate() + " " + HandshakeErrors.describeCertificate(e), e);
         }
-        try {
-            peers.checkClientTrusted(
-                    peer.chain().toArray(X509Certificate[]::new), peer.key().getAlgorithm());
-        } catch (CertificateException e) {
-            throw new IOException(
-                    "other brokers would reject this one: the certificate in " + files.peerCertificate() + " "
-                            + HandshakeErrors.describeCertificate(e),
-                    e);
-        }
     }
 
-    private static Instant expiry(TlsIdentity identity) {
+    static Instant expiry(TlsIdentity identity) {
         return identity.certificate().getNotAfter().toInstant();
     }
 
-    private static SslContextBuilder server(TlsIdentity identity, TrustManager trust, ClientAuth clientAuth)
+    static SslContextBuilder server(TlsIdentity identity, TrustManager trust, ClientAuth clientAuth)
             throws IOException {
         return SslContextBuilder.forServer(identity.keyManagers())
                 .trustManager(trust)

@@ -46,9 +46,9 @@ final class TokenVerifier {
     private static final Duration OUTAGE_TOLERANCE = Duration.ofHours(1);
 
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
-    private final SecuritySettings.Jwt settings;
+    private final ListenerSecuritySettings.Jwt settings;
 
-    TokenVerifier(SecuritySettings.Jwt settings, InstantSource clock) {
+    TokenVerifier(ListenerSecuritySettings.Jwt settings, InstantSource clock) {
         this.settings = settings;
         JWKSource<SecurityContext> keys = JWKSourceBuilder.<SecurityContext>create(
                         settings.keys(),

@@ -1,6 +1,5 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.common.net.Endpoint;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -25,7 +24,7 @@ public final class WrongPortLog {
     private static final Logger LOG = LoggerFactory.getLogger(WrongPortLog.class);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The listeners of a node. */
+    /** The kinds of listeners. */
     public enum Listener {
         GRPC("gRPC", "listener", "A gRPC client"),
         PEER("peer", "peer.listener", "A broker"),
@@ -41,23 +40,28 @@ public final class WrongPortLog {
             this.option = option;
             this.client = client;
         }
+
+        /** The simple option that enables it. */
+        public String option() {
+            return option;
+        }
     }
 
     private record Mistake(String client, Listener reached, String remedy) {}
 
     private record Logged(long atNanos, long suppressed) {}
 
-    private final Map<Listener, Endpoint> addresses;
+    private final Map<Listener, String> addresses;
     private final LongSupplier nanos;
     private final Consumer<String> out;
     private final Map<Mistake, Logged> logged = new HashMap<>();
 
-    /** @param addresses of the enabled listeners, as advertised */
-    public WrongPortLog(Map<Listener, Endpoint> addresses, LongSupplier nanos) {
+    /** @param addresses describes where the enabled listeners of each kind are */
+    public WrongPortLog(Map<Listener, String> addresses, LongSupplier nanos) {
         this(addresses, nanos, LOG::warn);
     }
 
-    WrongPortLog(Map<Listener, Endpoint> addresses, LongSupplier nanos, Consumer<String> out) {
+    WrongPortLog(Map<Listener, String> addresses, LongSupplier nanos, Consumer<String> out) {
         this.addresses = Map.copyOf(addresses);
         this.nanos = nanos;
         this.out = out;
@@ -144,12 +148,12 @@ public final class WrongPortLog {
     }
 
     private String remedy(Listener wanted) {
-        Endpoint address = addresses.get(wanted);
+        String address = addresses.get(wanted);
         if (address == null) {
             return "this node has no " + wanted.title + " port, so set " + wanted.option
                     + " on every broker and connect to that";
         }
-        return "connect it to " + address + " (" + wanted.option + ")";
+        return "connect it to " + address;
     }
 
     private synchronized void log(Mistake mistake, @Nullable SocketAddress from) {

@@ -6,6 +6,8 @@ import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.RequestMetrics;
@@ -108,7 +110,7 @@ public final class Broker implements AutoCloseable {
                     : new BrokerMonitoring(
                             context,
                             new BrokerAccess(
-                                    api, layer.memory(), node.security().authenticator(), listeners.local),
+                                    api, layer.memory(), node.security().listener(ListenerConfig.HTTP).authenticator(), listeners.local),
                             metadata,
                             replication,
                             machines,
@@ -126,13 +128,13 @@ public final class Broker implements AutoCloseable {
                 "broker {} of cluster {} serves clients at {} and brokers at {}",
                 context.brokerId(),
                 clusterId(),
-                clientEndpoint(),
+                listeners.advertised(),
                 peerEndpoint());
     }
 
-    /** The advertised address of the client listener, with the bound port. */
+    /** The advertised address of the first gRPC listener, with the bound port. */
     Endpoint clientEndpoint() {
-        return listeners.clientEndpoint();
+        return listeners.advertised().stream().filter(listener -> listener.protocol() == ListenerProtocol.GRPC).map(listener -> Endpoint.parse(listener.endpoint())).findFirst().orElseThrow();
     }
 
     /** The advertised address of the peer listener, with the bound port. */
@@ -204,12 +206,11 @@ public final class Broker implements AutoCloseable {
         return new BrokerRegistration(
                 context.brokerId(),
                 context.storage().self().incarnation(),
-                clientEndpoint().toString(),
+                listeners.advertised(),
                 peerEndpoint().toString(),
                 context.settings().rack(),
                 context.settings().isControllerOnly(),
                 context.dependencies().platform().featureLevels(),
-                listeners.kafka.endpoint().map(Endpoint::toString).orElse(""),
                 context.settings().config().topicDefaults());
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
@@ -35,11 +36,11 @@ public interface BrokerNetwork extends AutoCloseable {
      * @throws IOException if the host cannot be resolved
      */
     ServerBuilder<?> clientListener(
-            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
+            ListenerConfig listener, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException;
 
     /** @throws IOException if the Kafka listener is not installed, or the address cannot be bound */
-    ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies) throws IOException;
+    ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies) throws IOException;
 
     @Override
     void close();

@@ -8,6 +8,8 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -54,7 +56,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
@@ -79,6 +80,7 @@ public final class BrokerSettings {
     private static final long REGISTRATION_RETRY_MS = 100;
 
     private final BrokerConfig config;
+    private final List<ListenerConfig> listeners;
     private final SecuritySettings security;
     private final Map<Integer, Endpoint> controllerAddresses;
     private final Duration offsetRetention;
@@ -86,9 +88,11 @@ public final class BrokerSettings {
     private BrokerSettings(
             BrokerConfig config,
             Map<Integer, Endpoint> controllerAddresses,
+            List<ListenerConfig> listeners,
             SecuritySettings security,
             Duration offsetRetention) {
         this.offsetRetention = offsetRetention;
+        this.listeners = listeners;
         this.security = security;
         this.config = config;
         this.controllerAddresses = controllerAddresses;
@@ -106,35 +110,24 @@ public final class BrokerSettings {
         }
         checkJournal(config, problems);
         checkGroups(config, problems);
-        checkKafkaListener(config, problems);
-        Endpoint listener = config.get(BrokerKeys.LISTENER);
+        List<ListenerConfig> listeners = ListenerConfig.all(config, problems);
         Endpoint peerListener = config.get(BrokerKeys.PEER_LISTENER);
-        if (listener.equals(peerListener) && listener.port() != 0) {
-            problems.add("listener and peer.listener are both " + listener + "; use different ports");
+        if (peerListener.isWildcard() && config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isEmpty()) {
+            problems.add("peer.listener=" + peerListener + " is a wildcard address; set advertised.peer.listener to an"
+                    + " address that other hosts can reach");
         }
-        config.get(BrokerKeys.HTTP_LISTENER)
-                .filter(http -> http.port() != 0 && (http.equals(listener) || http.equals(peerListener)))
-                .ifPresent(http -> problems.add(
-                        "http.listener=" + http + " is the address of another listener; use a different port"));
-        checkAdvertised(
-                listener, "listener", config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(), problems);
-        checkAdvertised(
-                peerListener,
-                "peer.listener",
-                config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isPresent(),
-                problems);
         Map<Integer, Endpoint> addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
-        SecuritySettings security = SecuritySettings.of(config, problems);
+        SecuritySettings security = SecuritySettings.of(config, listeners, problems);
         if (!problems.isEmpty()) {
-            throw new ConfigException(problems);
+            throw new ConfigException(problems.stream().distinct().toList());
         }
         return new BrokerSettings(
-                config, addresses, security, Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
+                config, addresses, listeners, security, Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
     }
 
     /** Replaces {@code offsets.retention.minutes}, whose minimum is longer than a run of the simulator. */
     public BrokerSettings withOffsetRetention(Duration retention) {
-        return new BrokerSettings(config, controllerAddresses, security, retention);
+        return new BrokerSettings(config, controllerAddresses, listeners, security, retention);
     }
 
     private static Map<Integer, Endpoint> addresses(
@@ -214,77 +207,9 @@ public final class BrokerSettings {
         }
     }
 
-    private static void checkKafkaListener(BrokerConfig config, List<String> problems) {
-        boolean isAdvertised = config.get(BrokerKeys.ADVERTISED_KAFKA_LISTENER).isPresent();
-        Endpoint kafka = config.get(BrokerKeys.KAFKA_LISTENER).orElse(null);
-        if (kafka == null) {
-            if (isAdvertised) {
-                problems.add("advertised.kafka.listener is set without kafka.listener; set both or neither");
-            }
-            return;
-        }
-        boolean isTaken = kafka.equals(config.get(BrokerKeys.LISTENER))
-                || kafka.equals(config.get(BrokerKeys.PEER_LISTENER))
-                || config.get(BrokerKeys.HTTP_LISTENER).equals(Optional.of(kafka));
-        if (isTaken && kafka.port() != 0) {
-            problems.add("kafka.listener=" + kafka + " is the address of another listener; use a different port");
-        }
-        checkAdvertised(
-                kafka,
-                "kafka.listener",
-                isAdvertised || config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(),
-                problems);
-    }
-
-    private static boolean isWildcard(Endpoint listener) {
-        return listener.host().equals("0.0.0.0") || listener.host().equals("::");
-    }
-
-    private static void checkAdvertised(Endpoint listener, String key, boolean isAdvertised, List<String> problems) {
-        if (isWildcard(listener) && !isAdvertised) {
-            problems.add(key + "=" + listener + " is a wildcard address; set advertised." + key
-                    + " to an address that other hosts can reach");
-        }
-    }
-
     /** Returns the warnings to log at startup. */
     List<String> warnings() {
-        List<String> warnings = new ArrayList<>();
-        List<Endpoint> endpoints = new ArrayList<>(List.of(listener(), peerListener()));
-        httpListener().ifPresent(endpoints::add);
-        kafkaListener().ifPresent(endpoints::add);
-        SecuritySettings.Tls tls = security.tls();
-        if (tls != null && security.allowsAnonymous()) {
-            Stream.concat(Stream.of(listener()), httpListener().stream())
-                    .filter(endpoint -> !endpoint.isLoopback())
-                    .forEach(endpoint -> warnings.add("NO AUTHENTICATION: " + endpoint
-                            + " serves clients without credentials; remove anonymous from authentication.methods"));
-        }
-        if (tls != null && !tls.coversHttp()) {
-            httpListener()
-                    .filter(http -> !http.isLoopback())
-                    .ifPresent(http -> warnings.add("NO TLS: passwords and records sent to " + http
-                            + " can be read on the network; remove http.ssl.enable, or use a proxy that adds TLS"));
-        }
-        for (Endpoint endpoint : endpoints) {
-            if (tls == null && !endpoint.isLoopback()) {
-                warnings.add("NO SECURITY: anyone who can reach " + endpoint
-                        + " can read, write and delete everything; use it in a trusted network only");
-            }
-        }
-        if (tls != null && !security.allowsAnonymous() && !authorization().isEnabled()) {
-            warnings.add(
-                    "NO AUTHORIZATION: every client that logs in can read, write and delete everything; set authorization.enable=true");
-        }
-        if (tls == null && authorization().isEnabled()) {
-            warnings.add("NO TLS: every client is User:ANONYMOUS, and anyone who can reach " + peerListener()
-                    + " can bypass the ACLs; set ssl.certificate.location");
-        }
-        if (isFaultInjectionEnabled()) {
-            warnings.add("FAULT INJECTION IS ON: anyone who can reach " + listener()
-                    + " can break this broker; remove fault.injection.enable in production");
-        }
-        return warnings;
+        return SecurityWarnings.of(this);
     }
 
     SecuritySettings security() {
@@ -312,8 +237,18 @@ public final class BrokerSettings {
         return config.dataDirectories();
     }
 
-    Endpoint listener() {
-        return config.get(BrokerKeys.LISTENER);
+    /** The client listeners. A node that is only a controller serves no Kafka clients. */
+    List<ListenerConfig> listeners() {
+        return listeners.stream()
+                .filter(listener -> listener.protocol() == ListenerProtocol.GRPC || !isControllerOnly())
+                .toList();
+    }
+
+    /** There is always one for gRPC. */
+    List<ListenerConfig> listeners(ListenerProtocol protocol) {
+        return listeners().stream()
+                .filter(listener -> listener.protocol() == protocol)
+                .toList();
     }
 
     Endpoint peerListener() {
@@ -324,44 +259,25 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.HTTP_LISTENER);
     }
 
-    /** Empty on a node that is only a controller, since it serves no clients. */
-    Optional<Endpoint> kafkaListener() {
-        return config.get(BrokerKeys.KAFKA_LISTENER).filter(_ -> !isControllerOnly());
-    }
-
-    /** Returns the address advertised to Kafka clients, given the bound port. */
-    Endpoint advertisedKafkaListener(int port) {
-        return config.get(BrokerKeys.ADVERTISED_KAFKA_LISTENER)
-                .orElse(reachable(kafkaListener().orElseThrow().withPort(port)));
-    }
-
-    /** Returns the address advertised to clients, given the bound port. */
-    Endpoint advertisedListener(int port) {
-        return config.get(BrokerKeys.ADVERTISED_LISTENER).orElse(listener().withPort(port));
-    }
-
     /** Returns the address advertised to other brokers, given the bound port. */
     Endpoint advertisedPeerListener(int port) {
         return config.get(BrokerKeys.ADVERTISED_PEER_LISTENER)
                 .orElse(peerListener().withPort(port));
     }
 
-    /** The enabled listeners, as advertised. */
-    Map<WrongPortLog.Listener, Endpoint> listenerAddresses() {
-        Map<WrongPortLog.Listener, Endpoint> addresses = new EnumMap<>(WrongPortLog.Listener.class);
-        addresses.put(WrongPortLog.Listener.GRPC, advertisedListener(listener().port()));
-        addresses.put(
-                WrongPortLog.Listener.PEER,
-                advertisedPeerListener(peerListener().port()));
-        kafkaListener()
-                .ifPresent(kafka -> addresses.put(WrongPortLog.Listener.KAFKA, advertisedKafkaListener(kafka.port())));
-        httpListener().ifPresent(http -> addresses.put(WrongPortLog.Listener.HTTP, reachable(http)));
+    /** The advertised addresses of each enabled kind of listener, with their options or names. */
+    Map<WrongPortLog.Listener, String> listenerAddresses() {
+        Map<WrongPortLog.Listener, String> addresses = new EnumMap<>(WrongPortLog.Listener.class);
+        for (ListenerConfig listener : listeners()) {
+            var kind = WrongPortLog.Listener.valueOf(listener.protocol().name());
+            String name = listener.name().equals(kind.name()) ? kind.option() : listener.name();
+            addresses.merge(kind, listener.advertised() + " (" + name + ")", (one, other) -> one + " or " + other);
+        }
+        addresses.put(WrongPortLog.Listener.PEER, advertisedPeerListener(peerListener().port()) + " (peer.listener)");
+        httpListener()
+                .map(http -> http.isWildcard() ? listeners.getFirst().advertised().withPort(http.port()) : http)
+                .ifPresent(http -> addresses.put(WrongPortLog.Listener.HTTP, http + " (http.listener)"));
         return addresses;
-    }
-
-    /** Replaces a wildcard with the host that is advertised to gRPC clients. */
-    private Endpoint reachable(Endpoint bound) {
-        return isWildcard(bound) ? advertisedListener(0).withPort(bound.port()) : bound;
     }
 
     /** The configured addresses of controllers. */

@@ -32,13 +32,11 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.replication.reassignment.Successors;
-import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -117,7 +115,6 @@ final class ControlPlane {
                         () -> context.settings()
                                 .maxHttpConnections(
                                         maxOpenFiles, metadata.image().brokers().size()));
-        BrokerTls tls = node.security().tls();
         Monitors monitors = context.monitors();
         monitors.limits.add(memory::limits);
         monitors.limits.add(() -> List.of(fetchSessions.usage(), connections.usage()));
@@ -128,9 +125,7 @@ final class ControlPlane {
                 new ConditionMonitor.Sources(
                         monitors.limits,
                         storage.logs().directories(),
-                        () -> tls == null
-                                ? OptionalLong.empty()
-                                : OptionalLong.of(tls.remainingValidity().toMillis()),
+                        node.security()::remainingValidityMs,
                         replication.host::wakeListeners),
                 clock);
 

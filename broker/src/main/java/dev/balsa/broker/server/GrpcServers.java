@@ -21,13 +21,14 @@ final class GrpcServers {
         return address;
     }
 
-    static Server bind(ServerBuilder<?> builder, String key, Endpoint endpoint) throws IOException {
+    /** @param origin the option that sets the address, with its value */
+    static Server bind(ServerBuilder<?> builder, String origin) throws IOException {
         try {
             return builder.build().start();
         } catch (IOException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException(
-                    "cannot listen on " + key + "=" + endpoint + ": " + cause.getMessage()
+                    "cannot listen on " + origin + ": " + cause.getMessage()
                             + "; stop the process that uses this address, or choose another one",
                     e);
         }

@@ -1,7 +1,10 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.frontend.BrokerApi;
+import dev.balsa.broker.grpc.BrokerAddresses;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.LocalServer;
@@ -10,6 +13,9 @@ import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.grpc.protocol.CallOrigin;
+import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
+import dev.balsa.broker.metadata.AdvertisedListener;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -19,14 +25,14 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** Binds and owns the gRPC servers for peers and for clients, and the Kafka listener. */
+/** Binds and owns the listeners for peers, for gRPC clients and for Kafka clients. */
 final class Listeners {
-    final KafkaEndpoint kafka;
     /** The client services, for the HTTP listener. */
     final LocalServer local;
 
@@ -35,7 +41,10 @@ final class Listeners {
     private final Readiness readiness = new Readiness();
     private final ClientConnections connections;
     private final Server peerServer;
-    private final Server clientServer;
+    private final List<Server> grpcServers = new ArrayList<>();
+    private final List<ListenerExtension.Bound> kafkaServers = new ArrayList<>();
+    private final List<AdvertisedListener> advertised = new ArrayList<>();
+
     /** @throws IOException if an address cannot be resolved or bound */
     Listeners(BrokerContext context, Node node, Replication replication, ControlPlane control, ApplicationLayer layer)
             throws IOException {
@@ -43,14 +52,18 @@ final class Listeners {
         settings = context.settings();
         connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
         readiness.publish(false);
+        List<ListenerConfig> grpc = settings.listeners(ListenerProtocol.GRPC);
+        var addresses = new BrokerAddresses(layer.api().metadata()::broker, grpc.getFirst().name());
         List<ServerServiceDefinition> clientServices = ClientServices.of(
-                layer.api(), control.peers.forwarding, context.threads().responses(), context.wallClock());
+                layer.api(), control.peers.forwarding, context.threads().responses(), context.wallClock(), addresses);
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().awaitOnClose("peer listener", GrpcServers.shutdownNow(peerServer));
-        // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
-        kafka = KafkaEndpoint.open(context, layer, node.security(), control.connections);
+        // They close after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
+        for (ListenerConfig listener : settings.listeners(ListenerProtocol.KAFKA)) {
+            bindKafkaServer(listener, node, control, layer);
+        }
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
-        services.add(new MaintenanceService(layer.api().maintenance(), control.peers.maintenance).bindService());
+        services.add(ServerInterceptors.intercept(new MaintenanceService(layer.api().maintenance(), control.peers.maintenance), addresses));
         local = new LocalServer(
                 settings.httpListener().isEmpty()
                         ? List.of()
@@ -61,13 +74,15 @@ final class Listeners {
                 connections,
                 layer.observer(),
                 context.clock());
-        clientServer = bindClientServer(control, layer, services);
-        context.resources().awaitOnClose("client listener", GrpcServers.shutdownNow(clientServer));
+        for (ListenerConfig listener : grpc) {
+            bindGrpcServer(listener, control, layer, services);
+        }
         context.resources().awaitOnClose("client calls", shutdown -> drain(replication.host, layer.api(), shutdown));
     }
 
-    Endpoint clientEndpoint() {
-        return settings.advertisedListener(clientServer.getPort());
+    /** The client listeners, with their bound ports. */
+    List<AdvertisedListener> advertised() {
+        return List.copyOf(advertised);
     }
 
     Endpoint peerEndpoint() {
@@ -83,9 +98,9 @@ final class Listeners {
     /** Drops all connections without draining them. */
     void abort() {
         local.shutDown();
-        kafka.close();
+        kafkaServers.forEach(ListenerExtension.Bound::close);
         peerServer.shutdownNow();
-        clientServer.shutdownNow();
+        grpcServers.forEach(Server::shutdownNow);
     }
 
     private Server bindPeerServer(
@@ -107,21 +122,35 @@ final class Listeners {
         // The later interceptor runs first, so an unverified caller gets a retriable error even from another cluster.
         builder.intercept(control.peers.callers);
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
-        return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
+        return GrpcServers.bind(context.faults().peers(builder), "peer.listener=" + endpoint);
     }
 
-    private Server bindClientServer(
-            ControlPlane control, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
+    private void bindKafkaServer(ListenerConfig listener, Node node, ControlPlane control, ApplicationLayer layer)
             throws IOException {
-        Endpoint endpoint = settings.listener();
+        var dependencies = new ListenerDependencies(
+                listener,
+                layer.api(),
+                node.security().listener(listener.name()),
+                layer.memory(),
+                layer.observer(),
+                control.connections,
+                context.faults()::isPaused);
+        ListenerExtension.Bound server = context.network().kafkaListener(dependencies);
+        kafkaServers.add(context.resources().add("listener " + listener.name(), server));
+        advertise(listener, server.port());
+    }
+
+    private void bindGrpcServer(
+            ListenerConfig listener, ControlPlane control, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
+            throws IOException {
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder = context.network()
                 .clientListener(
-                        endpoint,
+                        listener,
                         threads.calls(),
                         connections,
                         new BrokerNetwork.ClientLimits(control.connections, settings.maxCallsPerConnection()));
-        builder.intercept(CallOrigin.direct());
+        builder.intercept(CallOrigin.direct(listener.name()));
         if (settings.httpListener().isPresent()) {
             builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));
         }
@@ -129,17 +158,35 @@ final class Listeners {
         services.add(readiness.service().bindService());
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.forEach(service -> builder.addService(RequestDecoder.bind(service)));
-        return GrpcServers.bind(context.faults().clients(builder), "listener", endpoint);
+        Server server = GrpcServers.bind(context.faults().clients(builder), listener.origin());
+        grpcServers.add(server);
+        context.resources().awaitOnClose("listener " + listener.name(), GrpcServers.shutdownNow(server));
+        advertise(listener, server.getPort());
+    }
+
+    private void advertise(ListenerConfig listener, int boundPort) {
+        Endpoint address = listener.advertised();
+        advertised.add(new AdvertisedListener(
+                listener.name(),
+                listener.protocol(),
+                listener.securityProtocol(),
+                (address.port() == 0 ? address.withPort(boundPort) : address).toString()));
     }
 
     private CompletableFuture<?> drain(MultiRaftHost host, BrokerApi api, ShutdownWaits shutdown)
             throws InterruptedException {
         readiness.shutdown();
         local.shutDown();
-        clientServer.shutdown();
+        grpcServers.forEach(Server::shutdown);
         api.stopWaiting();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
-        return shutdown.await(clientServer, settings.shutdownTimeout());
+        long deadlineNanos = context.clock().nanos() + settings.shutdownTimeout().toNanos();
+        List<CompletableFuture<?>> drained = new ArrayList<>();
+        for (Server server : grpcServers) {
+            long remainingNanos = Math.max(0, deadlineNanos - context.clock().nanos());
+            drained.add(shutdown.await(server, Duration.ofNanos(remainingNanos)));
+        }
+        return CompletableFuture.allOf(drained.toArray(CompletableFuture<?>[]::new));
     }
 }

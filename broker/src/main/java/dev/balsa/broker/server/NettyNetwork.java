@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.http.listener.ListenerDependencies;
@@ -12,7 +13,7 @@ import dev.balsa.broker.peer.transport.PeerListeners;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.PeerTls;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
@@ -36,10 +37,10 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     @Override
     public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
             throws IOException {
-        BrokerTls tls = security.tls();
+        PeerTls tls = security.peerTls();
         return PeerListeners.builder(
                         GrpcServers.address(endpoint),
-                        tls == null ? null : tls.peerListenerContext(),
+                        tls == null ? null : tls.listenerContext(),
                         security.wrongPorts(),
                         settings,
                         loops,
@@ -49,11 +50,11 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
 
     @Override
     public ServerBuilder<?> clientListener(
-            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
+            ListenerConfig listener, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException {
         return ClientListeners.builder(
-                        GrpcServers.address(endpoint),
-                        security,
+                        GrpcServers.address(listener.address()),
+                        security.listener(listener.name()),
                         loops,
                         executor,
                         connections,
@@ -63,28 +64,29 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     }
 
     @Override
-    public ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies)
+    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies)
             throws IOException {
+        ListenerConfig listener = dependencies.config();
         ListenerExtension extension =
                 ServiceLoader.load(ListenerExtension.class).findFirst().orElse(null);
         if (extension == null) {
-            throw new IOException("kafka.listener is set, but the Kafka listener is not installed; add the balsa-kafka"
+            throw new IOException(listener.origin() + " is set, but the Kafka listener is not installed; add the balsa-kafka"
                     + " jar to this broker's class path, or remove the option");
         }
-        InetSocketAddress address = GrpcServers.address(endpoint);
+        InetSocketAddress address = GrpcServers.address(listener.address());
         try {
             return extension.bind(address, loops, dependencies);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot listen on kafka.listener=" + endpoint + ": " + e.getMessage()
+                    "cannot listen on " + listener.origin() + ": " + e.getMessage()
                             + "; stop the process that uses this address, or choose another one",
                     e);
         }
     }
 
     private ChannelSecurity peerChannels() {
-        BrokerTls tls = security.tls();
-        return tls == null ? ChannelSecurity.PLAINTEXT : tls.peerChannels();
+        PeerTls tls = security.peerTls();
+        return tls == null ? ChannelSecurity.PLAINTEXT : tls.channels();
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.recovery.DirectoryFence;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
@@ -34,6 +35,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -231,7 +233,7 @@ public final class Node implements AutoCloseable {
                     prober,
                     dependencies.ids());
         }
-        LOG.info("Starting with listener={} and peer.listener={}", settings.listener(), settings.peerListener());
+        LOG.info("Starting with {} and peer.listener={}", settings.listeners().stream().map(ListenerConfig::origin).collect(Collectors.joining(", ")), settings.peerListener());
         scheduleTicks(1, 0);
     }
 
@@ -434,8 +436,7 @@ public final class Node implements AutoCloseable {
             discoveryListener = GrpcServers.bind(
                     network.peerListener(endpoint, TransportSettings.DEFAULT, Runnable::run)
                             .addService(service),
-                    "peer.listener",
-                    endpoint);
+                    "peer.listener=" + endpoint);
         }
     }
 

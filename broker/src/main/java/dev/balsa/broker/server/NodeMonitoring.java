@@ -1,13 +1,14 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.HttpExtension;
 import dev.balsa.broker.http.HttpListener;
 import dev.balsa.broker.http.NodeAccess;
 import dev.balsa.broker.http.NodeStatus;
 import dev.balsa.broker.http.metrics.NodeMetrics;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,8 +44,7 @@ final class NodeMonitoring implements NodeAccess {
                 .map(ServiceLoader.Provider::get)
                 .toList();
         NodeMonitoring access = new NodeMonitoring(node, config);
-        BrokerTls tls = node.security().tls();
-        BrokerTls https = tls != null && tls.coversHttp() ? tls : null;
+        ListenerTls https = node.security().listener(ListenerConfig.HTTP).tls();
         HttpListener listener = HttpListener.start(
                 endpoint, https, node.security().wrongPorts(), node.httpBudget(), access, access.metrics, extensions);
         LOG.info(

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class FrontEndTest implements LeaderLookup {
     private static final PartitionId LOCAL = new PartitionId("orders", 0);
     private static final PartitionId REMOTE = new PartitionId("logs", 0);
-    private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, "broker2:9092", 5);
+    private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, 5);
 
     private final ReplicaFixture world = new ReplicaFixture();
     private final ClientMemory budgets = ClientMemory.withDefaults();
@@ -238,10 +238,5 @@ class FrontEndTest implements LeaderLookup {
     @Override
     public Route find(PartitionId partition) {
         return new Route.Known(new RaftGroupId(10), REMOTE_LEADER);
-    }
-
-    @Override
-    public String endpoint(int brokerId) {
-        return REMOTE_LEADER.endpoint();
     }
 }

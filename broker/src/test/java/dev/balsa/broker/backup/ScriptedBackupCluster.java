@@ -188,12 +188,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
 
     @Override
     public Route find(PartitionId partition) {
-        return new Route.Known(RaftGroupId.METADATA, new LeaderAddress(1, "", 1));
-    }
-
-    @Override
-    public String endpoint(int brokerId) {
-        return "";
+        return new Route.Known(RaftGroupId.METADATA, new LeaderAddress(1, 1));
     }
 
     private CompletableFuture<AdvanceCutResponse> advance(AdvanceCutRequest request) {

@@ -261,7 +261,7 @@ class QueueControlTest {
 
     private void register(int id, Map<String, String> file) throws FailureException {
         execute(new ControllerCommand.RegisterBroker(new BrokerRegistration(
-                id, new UUID(0, id), "h:1", "h:2", "", false, FeatureRange.SUPPORTED, "", file)));
+                id, new UUID(0, id), List.of(), "h:2", "", false, FeatureRange.SUPPORTED, file)));
     }
 
     private void createTopic(String name, int partitions) throws FailureException {

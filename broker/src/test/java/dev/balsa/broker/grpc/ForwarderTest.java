@@ -29,7 +29,7 @@ class ForwarderTest implements PeerCalls {
     private static final DeleteTopicRequest FORWARDED =
             REQUEST.toBuilder().setNoForward(true).build();
     private static final Failure REDIRECT =
-            Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, "broker2:9092", 1));
+            Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, 1));
 
     private final Forwarder forwarder = new Forwarder(this);
     private final TestContext client = new TestContext();

@@ -18,6 +18,7 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.limit.HeapAccount;
+import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -29,6 +30,7 @@ import dev.balsa.raft.RaftGroupId;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import java.io.IOException;
@@ -37,6 +39,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +70,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     final ManagedChannel channel;
+    private final BrokerAddresses addresses = new BrokerAddresses(id -> new BrokerRegistration(id, new UUID(id, id), "broker" + id + ":9092", "p:1", "", false), "GRPC");
     private long nextProducerId = 1_000;
 
     GrpcFixture() throws IOException {
@@ -112,6 +116,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                         identity,
                         fetchApi,
                         new ReplicaSelector(() -> MetadataImage.EMPTY, true),
+                        addresses,
                         peers,
                         Runnable::run));
         routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
@@ -139,7 +144,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         InProcessServerBuilder builder =
                 InProcessServerBuilder.forName(name).directExecutor().addStreamTracerFactory(connections.tracers());
         for (BindableService service : services) {
-            builder.addService(service);
+            builder.addService(ServerInterceptors.intercept(service, addresses));
         }
         servers.add(builder.build().start());
         ManagedChannel opened =
@@ -154,11 +159,6 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
             throw bug;
         }
         return routes.getOrDefault(partition, new Route.UnknownTopic());
-    }
-
-    @Override
-    public String endpoint(int brokerId) {
-        return "broker" + brokerId + ":9092";
     }
 
     @Override

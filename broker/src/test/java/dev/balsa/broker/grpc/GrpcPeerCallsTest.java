@@ -70,7 +70,7 @@ class GrpcPeerCallsTest {
         assertEquals(TIMEOUT_NANOS, served.getFirst().timeoutNanos());
 
         var redirect = new RedirectException(
-                Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, "", 1)));
+                Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, 1)));
         response = CompletableFuture.failedFuture(redirect);
         assertSame(redirect, ping(1).exceptionNow());
         assertEquals(List.of(), network.channels);

@@ -143,7 +143,7 @@ class SubscriptionTest {
 
     @Test
     void subscriptionFailsIfItCannotBeServed() {
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, "broker2:9092", 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
         SubscribeRequest.Builder elsewhere =
                 request().setTarget(GrpcFixture.TARGET.toBuilder().setTopic("logs"));
         subscribe(elsewhere).error(Status.Code.UNAVAILABLE, "NO_LEADER");

@@ -77,7 +77,7 @@ class TransactionalRecordsTest {
         world.group.leadReady(1);
         world.group.confirmsReads(true);
         follower.other(2, leader.channel);
-        follower.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAddress(2, "broker2:9092", 1)));
+        follower.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAddress(2, 1)));
     }
 
     @AfterEach

@@ -1,5 +1,7 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.config.ListenerProtocol;
+import dev.balsa.broker.config.SecurityProtocol;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Generates random metadata records that are valid for a given image. */
 public final class RandomMetadataRecords {
@@ -127,12 +130,11 @@ public final class RandomMetadataRecords {
         return new BrokerRegistration(
                 id,
                 incarnation,
-                host + ":" + random.nextInt(65_536),
+                Stream.of(ListenerProtocol.values()).limit(1 + random.nextInt(2)).map(protocol -> new AdvertisedListener(protocol.name(), protocol, SecurityProtocol.SSL, host + ":" + random.nextInt(65_536))).toList(),
                 host + ":1",
                 random.nextBoolean() ? "" : "r" + random.nextInt(3),
                 random.nextInt(4) == 0,
                 FeatureRange.SUPPORTED,
-                random.nextBoolean() ? "" : host + ":2",
                 random.nextBoolean() ? Map.of() : Map.of("log.retention.hours", "" + id));
     }
 

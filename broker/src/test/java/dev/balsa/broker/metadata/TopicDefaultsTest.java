@@ -17,7 +17,7 @@ class TopicDefaultsTest {
 
     private void register(int id, Map<String, String> file) {
         var broker =
-                new BrokerRegistration(id, new UUID(id, id), "h:1", "h:2", "", false, FeatureRange.SUPPORTED, "", file);
+                new BrokerRegistration(id, new UUID(id, id), List.of(), "h:2", "", false, FeatureRange.SUPPORTED, file);
         image = new ImageBuilder(image)
                 .apply(MetadataRecords.brokerRegistered(broker))
                 .image();

@@ -181,12 +181,12 @@ class AuthenticatorTest implements UserDirectory {
     }
 
     private Authenticator accepting(AuthenticationMethod... methods) throws Exception {
-        SecuritySettings.Jwt jwt = List.of(methods).contains(AuthenticationMethod.JWT)
-                ? new SecuritySettings.Jwt(
+        ListenerSecuritySettings.Jwt jwt = List.of(methods).contains(AuthenticationMethod.JWT)
+                ? new ListenerSecuritySettings.Jwt(
                         URI.create(issuer.jwksUrl()).toURL(), TestIssuer.ISSUER, TestIssuer.AUDIENCE, "sub")
                 : null;
         return new Authenticator(
-                new SecuritySettings(null, Set.of(methods), jwt),
+                new ListenerSecuritySettings(null, Set.of(methods), Set.of(), false, jwt),
                 null,
                 this,
                 new LoginThrottle(() -> now.toEpochMilli() * 1_000_000),

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.security.CertificateAuthority.Issued;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.tls.Pem;
@@ -69,7 +70,7 @@ class TlsFilesTest {
 
     @Test
     void aHalfWrittenFileKeepsThePreviousCertificate() throws IOException {
-        BrokerTls tls = load(broker, ca.certificateFile(), Set.of("broker"));
+        TlsFiles<?> tls = load(broker, ca.certificateFile(), Set.of("broker"));
         Instant before = tls.expiry();
         ca.issue("broker", HOSTS, LATER.plus(Duration.ofDays(1)));
         String complete = Files.readString(broker.certificate());
@@ -104,8 +105,8 @@ class TlsFilesTest {
 
     private static void assertProblem(Map<String, String> options, String expected) throws ConfigException {
         List<String> problems = new ArrayList<>();
-        SecuritySettings.of(
-                new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read(), problems);
+        BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
+        SecuritySettings.of(config, ListenerConfig.all(config), problems);
         assertTrue(problems.toString().contains(expected), problems::toString);
     }
 
@@ -114,19 +115,9 @@ class TlsFilesTest {
         assertTrue(String.valueOf(error.getMessage()).contains(expected), error::getMessage);
     }
 
-    private BrokerTls load(Issued files, Path clientCa, Set<String> names) throws IOException {
-        return new BrokerTls(
-                new SecuritySettings.Tls(
-                        files.certificate(),
-                        files.key(),
-                        clientCa,
-                        files.certificate(),
-                        files.key(),
-                        ca.certificateFile(),
-                        names,
-                        true,
-                        1_000),
-                Set.of(AuthenticationMethod.CERTIFICATE),
-                InstantSource.system());
+    private TlsFiles<?> load(Issued files, Path clientCa, Set<String> names) throws IOException {
+        var peer = new SecuritySettings.PeerFiles(
+                files.certificate(), files.key(), ca.certificateFile(), names, List.of(clientCa));
+        return new PeerTls(peer, InstantSource.system()).files();
     }
 }

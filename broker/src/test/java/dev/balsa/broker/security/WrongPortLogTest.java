@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.security.WrongPortLog.Listener;
-import dev.balsa.common.net.Endpoint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +21,7 @@ class WrongPortLogTest {
     private final List<String> lines = new ArrayList<>();
     private long nanos;
     private final WrongPortLog log = new WrongPortLog(
-            Map.of(Listener.GRPC, Endpoint.parse("a:9092"), Listener.HTTP, Endpoint.parse("a:9292")),
+            Map.of(Listener.GRPC, "a:9092 (listener)", Listener.HTTP, "a:9292 (http.listener)"),
             () -> nanos,
             lines::add);
 

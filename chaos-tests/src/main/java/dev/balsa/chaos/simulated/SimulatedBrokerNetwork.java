@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
@@ -43,14 +44,15 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
 
     @Override
     public ServerBuilder<?> clientListener(
-            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits) {
+            ListenerConfig listener, Executor executor, ClientConnections connections, ClientLimits limits) {
+        Endpoint endpoint = listener.address();
         return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port());
     }
 
     @Override
-    public ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies)
+    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies)
             throws IOException {
-        return SimulatedKafkaListener.bind(network, process, endpoint, dependencies);
+        return SimulatedKafkaListener.bind(network, process, dependencies.config().address(), dependencies);
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterBroker;
@@ -160,7 +161,7 @@ class ClusterRecoveryTest {
 
         assertEquals(
                 "machine-1:9092",
-                Objects.requireNonNull(cluster.broker(2).image().broker(1)).endpoint());
+                Objects.requireNonNull(cluster.broker(2).image().broker(1)).endpoint(ListenerProtocol.GRPC, "GRPC"));
     }
 
     @Test

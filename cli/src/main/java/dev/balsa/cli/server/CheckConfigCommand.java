@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -34,7 +35,7 @@ final class CheckConfigCommand implements Callable<Integer> {
         BrokerConfig config = configuration.read(terminal);
         Table table = new Table("OPTION", "VALUE", "SOURCE", "ALLOWED", "DESCRIPTION");
         List<Row> rows = new ArrayList<>();
-        for (ConfigKey<?> key : config.catalog().file()) {
+        for (ConfigKey<?> key : Stream.concat(config.catalog().file().stream(), config.listenerOverrides().stream()).toList()) {
             ConfigSource source = config.source(key);
             rows.add(new Row(
                     key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc()));

@@ -42,6 +42,11 @@ public record Endpoint(String host, int port) {
         return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
     }
 
+    /** Whether the address stands for all interfaces, so that it can be bound but not connected to. */
+    public boolean isWildcard() {
+        return host.equals("0.0.0.0") || host.equals("::");
+    }
+
     public Endpoint withPort(int newPort) {
         return new Endpoint(host, newPort);
     }

@@ -6,7 +6,6 @@ import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -159,7 +158,7 @@ public final class FetchHandler {
                 isolation,
                 body.rackId().isEmpty()
                         ? ReadPreference.LEADER
-                        : request.api().replicaSelector().forRack(body.rackId(), BrokerRegistration::kafkaEndpoint));
+                        : request.api().replicaSelector().forRack(body.rackId(), request.cluster()::endpoint));
         return request.api().fetch().fetch(request, fetch, session, null);
     }
 

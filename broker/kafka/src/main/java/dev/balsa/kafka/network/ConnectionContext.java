@@ -3,7 +3,7 @@ package dev.balsa.kafka.network;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;
@@ -25,6 +25,7 @@ final class ConnectionContext implements KafkaConnection {
     private final Channel channel;
     private final ScheduledExecutorService loop;
     private final @Nullable SslHandler tls;
+    private final String listener;
     private final String clientHost;
     private final MemoryAccount memory;
     private final Consumer<String> closer;
@@ -42,6 +43,7 @@ final class ConnectionContext implements KafkaConnection {
             MemoryAccount memory,
             Consumer<String> closer) {
         this.loop = loop;
+        this.listener = dependencies.config().name();
         this.channel = channel;
         this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()
@@ -55,7 +57,7 @@ final class ConnectionContext implements KafkaConnection {
     }
 
     private List<X509Certificate> certificates() {
-        return tls == null ? List.of() : BrokerTls.certificates(tls.engine().getSession());
+        return tls == null ? List.of() : ListenerTls.certificates(tls.engine().getSession());
     }
 
     ConnectionLogin login() {
@@ -101,8 +103,13 @@ final class ConnectionContext implements KafkaConnection {
     }
 
     @Override
+    public boolean speaksKafka() {
+        return true;
+    }
+
+    @Override
     public String listener() {
-        return "kafka";
+        return listener;
     }
 
     @Override

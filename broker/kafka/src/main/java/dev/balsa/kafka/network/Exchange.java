@@ -258,6 +258,11 @@ final class Exchange implements KafkaRequest {
     }
 
     @Override
+    public boolean speaksKafka() {
+        return true;
+    }
+
+    @Override
     public String listener() {
         return connection.listener();
     }

@@ -2,11 +2,12 @@ package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.kafka.protocol.ApiTable;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
@@ -136,7 +137,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     }
 
     private void serve(Channel channel, ApiTable table) {
-        BrokerTls tls = dependencies.security().tls();
+        ListenerTls tls = dependencies.security().tls();
         WrongPortLog wrongPorts = dependencies.security().wrongPorts();
         if (tls != null) {
             channel.pipeline().addLast(wrongPorts.handler(WrongPortLog.Listener.KAFKA, true));
@@ -165,7 +166,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private static boolean isAdvertised(ListenerDependencies dependencies) {
         MetadataApi metadata = dependencies.api().metadata();
         BrokerRegistration self = metadata.broker(dependencies.api().identity().brokerId());
-        return self != null && !self.kafkaEndpoint().isEmpty();
+        return self != null && !self.endpoint(ListenerProtocol.KAFKA, dependencies.config().name()).isEmpty();
     }
 
     private void checkTimeouts() {

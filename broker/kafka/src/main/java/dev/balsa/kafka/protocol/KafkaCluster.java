@@ -1,6 +1,7 @@
 package dev.balsa.kafka.protocol;
 
 import dev.balsa.broker.api.admin.MetadataApi;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.PartitionId;
@@ -13,16 +14,21 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /** Translates between Balsa's metadata and Kafka's names for brokers and topics. It authorizes nothing. */
-public record KafkaCluster(MetadataApi metadata) {
-    /** Returns the address of a broker's Kafka listener; empty if the broker is unknown or has none. */
+public record KafkaCluster(MetadataApi metadata, String listener) {
+    /** Returns a broker's address for the client's listener; empty if the broker is unknown or lacks it. */
     public Optional<Node> node(int brokerId) {
         BrokerRegistration broker = metadata.broker(brokerId);
-        if (broker == null || broker.kafkaEndpoint().isEmpty()) {
+        if (broker == null || endpoint(broker).isEmpty()) {
             return Optional.empty();
         }
-        Endpoint endpoint = Endpoint.parse(broker.kafkaEndpoint());
+        Endpoint endpoint = Endpoint.parse(endpoint(broker));
         return Optional.of(new Node(
                 brokerId, endpoint.host(), endpoint.port(), broker.rack().isEmpty() ? null : broker.rack()));
+    }
+
+    /** Returns a broker's host:port for the client's listener; empty if it lacks that listener. */
+    public String endpoint(BrokerRegistration broker) {
+        return broker.endpoint(ListenerProtocol.KAFKA, listener);
     }
 
     public @Nullable TopicImage topic(String name) {

@@ -14,6 +14,6 @@ public interface KafkaRequest extends RequestContext {
     Optional<KafkaConnection> connection();
 
     default KafkaCluster cluster() {
-        return new KafkaCluster(api().metadata());
+        return new KafkaCluster(api().metadata(), listener());
     }
 }

@@ -1,7 +1,6 @@
 package dev.balsa.kafka.security;
 
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.TopicName;
@@ -126,7 +125,7 @@ public final class ConnectionLogin {
         Supplier<SaslExchange> chosen = mechanisms.get(mechanism);
         if (chosen == null) {
             rejection = "it asked for the SASL mechanism " + TopicName.quoted(mechanism)
-                    + ", but authentication.methods enables " + mechanisms.keySet();
+                    + ", but the listener " + connection.listener() + " enables " + mechanisms.keySet();
             return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
         exchange = chosen.get();
@@ -136,16 +135,13 @@ public final class ConnectionLogin {
 
     private Map<String, Supplier<SaslExchange>> mechanisms() {
         Map<String, Supplier<SaslExchange>> mechanisms = new TreeMap<>();
-        if (authenticator.accepts(AuthenticationMethod.PASSWORD)) {
-            mechanisms.put(PLAIN, () -> HeaderExchange.plain(newSession()));
-            for (ScramMechanism scram : ScramMechanism.values()) {
-                mechanisms.put(
-                        scram.saslName(), () -> new ScramExchange(scram, users, authenticator.throttle(), connection));
-            }
+        mechanisms.put(PLAIN, () -> HeaderExchange.plain(newSession()));
+        for (ScramMechanism scram : ScramMechanism.values()) {
+            mechanisms.put(
+                    scram.saslName(), () -> new ScramExchange(scram, users, authenticator.throttle(), connection));
         }
-        if (authenticator.accepts(AuthenticationMethod.JWT)) {
-            mechanisms.put(OAUTHBEARER, () -> HeaderExchange.bearer(newSession()));
-        }
+        mechanisms.put(OAUTHBEARER, () -> HeaderExchange.bearer(newSession()));
+        mechanisms.keySet().retainAll(authenticator.saslMechanisms());
         return mechanisms;
     }
 

@@ -21,7 +21,7 @@ public final class SaslHandlers {
                                 SaslHandshakeRequestData.class,
                                 (request, body) -> CompletableFuture.completedFuture(
                                         login(request).handshake(body.mechanism(), request.version())))
-                        .withNote("PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER, over TLS only."),
+                        .withNote("PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER."),
                 ApiHandler.of(
                         ApiKeys.SASL_AUTHENTICATE,
                         0,

@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Builds one response to ShareFetch or ShareAcknowledge. */
 final class ShareResponses {
-    private static final LeaderAddress NO_HINT = new LeaderAddress(-1, "", -1);
+    private static final LeaderAddress NO_HINT = new LeaderAddress(-1, -1);
 
     private final KafkaCluster cluster;
     private final Set<Node> leaders = new LinkedHashSet<>();

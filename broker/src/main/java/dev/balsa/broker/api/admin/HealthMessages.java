@@ -6,6 +6,7 @@ import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.AdvertisedListener;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.proto.v1.BrokerLimit;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -47,7 +48,7 @@ final class HealthMessages {
             BrokerRegistration registration = broker.registration();
             response.addBrokersBuilder()
                     .setId(registration.id())
-                    .setEndpoint(registration.endpoint())
+                    .addAllListeners(registration.listeners().stream().map(AdvertisedListener::toMessage).toList())
                     .setPeerEndpoint(registration.peerEndpoint())
                     .setIncarnation(registration.incarnation().toString())
                     .setAlive(broker.alive())

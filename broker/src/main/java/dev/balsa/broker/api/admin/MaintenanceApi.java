@@ -91,7 +91,7 @@ public final class MaintenanceApi {
     private RedirectException redirect(int brokerId) {
         String message = "broker " + brokerId + " has newer metadata; send the request there";
         return new RedirectException(Failure.of(ErrorReason.NO_LEADER, message)
-                .withLeader(new LeaderAddress(brokerId, lookup.endpoint(brokerId), 0)));
+                .withLeader(new LeaderAddress(brokerId, 0)));
     }
 
     private static GetFeaturesResponse features(MetadataImage image) {

@@ -1,16 +1,16 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.DeclaredOption.Trait;
 import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.ListenerKeys;
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.config.OptionCatalog;
-import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.ControllerSettings;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.OptionSetting;
@@ -53,7 +53,7 @@ final class OptionDescriptions {
     OptionDescriptions(BrokerConfig config, int brokerId) {
         this.config = config;
         this.catalog = config.catalog();
-        this.file = config.explicit();
+        this.file = withSimpleListener(config);
         this.brokerId = brokerId;
     }
 
@@ -135,6 +135,10 @@ final class OptionDescriptions {
                         entry(definition, value.settings().stream()).setValue(value.text()));
             }
         }
+        config.listenerOverrides()
+                .forEach(option -> entries.put(
+                        option.name(),
+                        entry(option, settings(image, brokerId, option)).setReadOnly(true)));
         derived(image).forEach((name, value) -> entries.computeIfPresent(name, (_, entry) -> entry.setValue(value)));
         OptionCatalog.EQUIVALENTS.forEach((name, own) -> entries.computeIfPresent(
                 name,
@@ -164,27 +168,31 @@ final class OptionDescriptions {
                         Integer.toString(Math.clamp(brokers, 1, ControllerSettings.RECOMMENDED_REPLICATION_FACTOR)));
             }
         }
-        BrokerRegistration self = image.broker(brokerId);
-        if (self != null && !self.kafkaEndpoint().isEmpty()) {
-            String protocol = securityProtocol();
-            values.put("listeners", protocol + "://" + config.text(BrokerKeys.KAFKA_LISTENER));
-            values.put("advertised.listeners", protocol + "://" + self.kafkaEndpoint());
-            values.put("listener.security.protocol.map", protocol + ":" + protocol);
-        }
         if (config.get(BrokerKeys.AUTHORIZATION_ENABLE)) {
             values.put("authorizer.class.name", AccessControl.class.getName());
         }
         return values;
     }
 
-    private String securityProtocol() {
-        if (config.get(TlsKeys.CERTIFICATE).isEmpty()) {
-            return "PLAINTEXT";
-        }
-        List<AuthenticationMethod> methods = config.get(TlsKeys.METHODS);
-        return methods.contains(AuthenticationMethod.PASSWORD) || methods.contains(AuthenticationMethod.JWT)
-                ? "SASL_SSL"
-                : "SSL";
+    /**
+     * Kafka's tools expect every Kafka listener in the named options, so they include that of {@code kafka.listener}.
+     */
+    private static Map<String, String> withSimpleListener(BrokerConfig config) {
+        Map<String, String> file = config.explicit();
+        ListenerConfig.all(config).stream()
+                .filter(listener -> listener.name().equals(ListenerProtocol.KAFKA.name())
+                        && config.get(BrokerKeys.KAFKA_LISTENER).isPresent())
+                .forEach(listener -> Map.of(
+                                ListenerKeys.LISTENERS, "://" + listener.address(),
+                                ListenerKeys.ADVERTISED, "://" + listener.advertised(),
+                                ListenerKeys.SECURITY_PROTOCOLS, ":" + listener.securityProtocol())
+                        .forEach((key, value) -> {
+                            if (!config.get(key).containsKey(listener.name())) {
+                                String others = config.text(key).isEmpty() ? "" : "," + config.text(key);
+                                file.put(key.name(), listener.name() + value + others);
+                            }
+                        }));
+        return file;
     }
 
     private Stream<OptionSetting> settings(MetadataImage image, int id, ConfigKey<?> option) {

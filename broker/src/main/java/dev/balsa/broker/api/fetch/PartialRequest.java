@@ -13,6 +13,11 @@ record PartialRequest(RequestContext whole, CompletableFuture<?> response) imple
     }
 
     @Override
+    public boolean speaksKafka() {
+        return whole.speaksKafka();
+    }
+
+    @Override
     public String listener() {
         return whole.listener();
     }

@@ -241,7 +241,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
 
     private void fail(Failure failure) {
         if (close()) {
-            stream.fail(withPartition(router.withEndpoint(failure), replica.partition()));
+            stream.fail(withPartition(failure, replica.partition()));
         }
     }
 

@@ -21,7 +21,7 @@ public final class ReplicaSelector {
      * Returns the preference of a client that accepts reads from followers.
      *
      * @param rack empty if the client cannot follow a referral
-     * @param listener returns a broker's endpoint for the client's protocol, or an empty string if it has none
+     * @param listener returns a broker's endpoint for the client's listener, or an empty string if it has none
      */
     public ReadPreference forRack(String rack, Function<BrokerRegistration, String> listener) {
 

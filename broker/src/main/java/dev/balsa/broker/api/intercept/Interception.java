@@ -57,7 +57,7 @@ public final class Interception {
         var request = new InterceptedRequest(
                 ids.incrementAndGet(),
                 operation,
-                context.listener().equals("kafka"),
+                context.speaksKafka(),
                 context.clientId(),
                 topics.stream().distinct().toList(),
                 group,

@@ -336,12 +336,11 @@ public final class ControllerPeers implements ControllerLink {
                         "the broker id is negative, the incarnation is missing or the rack name is too long");
             }
             BrokerRegistered.Builder canonical = request.toBuilder()
-                    .setEndpoint(Endpoint.parse(request.getEndpoint()).toString())
                     .setPeerEndpoint(Endpoint.parse(request.getPeerEndpoint()).toString());
-            if (!request.getKafkaEndpoint().isEmpty()) {
-                canonical.setKafkaEndpoint(
-                        Endpoint.parse(request.getKafkaEndpoint()).toString());
-            }
+            canonical
+                    .getListenersBuilderList()
+                    .forEach(listener -> listener.setEndpoint(
+                            Endpoint.parse(listener.getEndpoint()).toString()));
             return BrokerRegistration.of(canonical.build());
         } catch (IllegalArgumentException e) {
             throw FailureException.invalid("invalid registration: " + e.getMessage());

@@ -65,14 +65,12 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
             LeaderAddress leader = location.leader();
             C coordinator = coordinators.find(location.partition());
             if (coordinator != null && (coordinator.view().leads() || leader.leaderId() == brokerId)) {
-                return action.apply(coordinator)
-                        .exceptionallyCompose(thrown -> Futures.failed(leaders.withEndpoint(Futures.failure(thrown))));
+                return action.apply(coordinator);
             }
             if (!leader.isKnown() || leader.leaderId() == brokerId) {
                 return noCoordinator();
             }
-            String message = "broker " + leader.leaderId() + " coordinates the " + subject + "; send the request to "
-                    + leader.endpoint();
+            String message = "broker " + leader.leaderId() + " coordinates the " + subject + "; send the request there";
             return CompletableFuture.failedFuture(new RedirectException(
                     Failure.of(ErrorReason.NOT_COORDINATOR, message).withLeader(leader)));
         });
@@ -100,7 +98,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         // The local replica learns of a new term before the leadership table does.
         var view = coordinator.view();
         return view.term() > known.leaderEpoch()
-                ? new LeaderAddress(view.leaderId(), leaders.endpoint(view.leaderId()), view.term())
+                ? new LeaderAddress(view.leaderId(), view.term())
                 : known;
     }
 

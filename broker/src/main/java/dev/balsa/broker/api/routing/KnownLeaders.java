@@ -2,7 +2,6 @@ package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -128,15 +127,9 @@ public final class KnownLeaders implements LeaderLookup {
             return LeaderAddress.UNKNOWN;
         }
         if (isDead.test(leadership.brokerId())) {
-            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, "", leadership.term());
+            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, leadership.term());
         }
-        return new LeaderAddress(leadership.brokerId(), endpoint(leadership.brokerId()), leadership.term());
+        return new LeaderAddress(leadership.brokerId(), leadership.term());
     }
 
-    @Override
-    public String endpoint(int brokerId) {
-        MetadataImage image = metadata.image();
-        BrokerRegistration broker = image.broker(brokerId);
-        return broker == null ? "" : broker.endpoint();
-    }
 }

@@ -11,21 +11,9 @@ public interface LeaderLookup {
     /** Looks up a partition. The topic name need not be valid. */
     Route find(PartitionId partition);
 
-    /** Returns the host:port of a broker's client listener, or an empty string if it is unknown. */
-    String endpoint(int brokerId);
     /** Returns a retriable error while the topic is being restored from a backup, and otherwise null. */
     default @Nullable Failure restoreInProgress(String topic) {
         return null;
-    }
-
-    /** Adds the leader's endpoint to an error from a replica, which knows its leader only by id. */
-    default Failure withEndpoint(Failure failure) {
-        LeaderAddress leader = failure.leader();
-        if (leader == null || !leader.isKnown() || !leader.endpoint().isEmpty()) {
-            return failure;
-        }
-        return failure.withLeader(
-                new LeaderAddress(leader.leaderId(), endpoint(leader.leaderId()), leader.leaderEpoch()));
     }
 
     /** The result of {@link #find}. */

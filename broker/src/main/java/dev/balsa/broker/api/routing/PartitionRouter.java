@@ -179,7 +179,7 @@ public final class PartitionRouter {
                     localLeader(partition),
                     result::complete,
                     failure ->
-                            result.completeExceptionally(withEndpoint(failure).toException()));
+                            result.completeExceptionally(failure.toException()));
         } catch (FailureException e) {
             result.completeExceptionally(e);
         }
@@ -187,11 +187,7 @@ public final class PartitionRouter {
     }
 
     public <T> Result<T> failed(Failure failure) {
-        return new Result.Failed<>(withEndpoint(failure));
-    }
-
-    public Failure withEndpoint(Failure failure) {
-        return lookup.withEndpoint(failure);
+        return new Result.Failed<>(failure);
     }
 
     /** The local replica learns of a new term before the leadership table does. */
@@ -203,7 +199,7 @@ public final class PartitionRouter {
         boolean newer = view.term() > known.leader().leaderEpoch()
                 || (view.term() == known.leader().leaderEpoch() && view.leaderId() != LeaderAddress.UNKNOWN_ID);
         return newer
-                ? new LeaderAddress(view.leaderId(), lookup.endpoint(view.leaderId()), view.term())
+                ? new LeaderAddress(view.leaderId(), view.term())
                 : known.leader();
     }
 

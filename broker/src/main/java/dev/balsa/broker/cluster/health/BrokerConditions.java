@@ -2,7 +2,7 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
-import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.BrokerSecurity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ public record BrokerConditions(
                     "CERTIFICATE_EXPIRED",
                     brokerId,
                     "a certificate of " + broker + " has expired, so new connections fail" + remedy));
-        } else if (remainingMs < BrokerTls.EXPIRY_WARNING.toMillis()) {
+        } else if (remainingMs < BrokerSecurity.EXPIRY_WARNING.toMillis()) {
             problems.add(Problem.warning(
                     "CERTIFICATE_EXPIRING",
                     brokerId,

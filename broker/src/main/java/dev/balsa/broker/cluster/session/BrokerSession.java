@@ -128,9 +128,8 @@ public final class BrokerSession {
         BrokerRegistration self = registration.get();
         return image.version() >= requiredVersion
                 && listed != null
-                && !(listed.endpoint().equals(self.endpoint())
+                && !(listed.listeners().equals(self.listeners())
                         && listed.peerEndpoint().equals(self.peerEndpoint())
-                        && listed.kafkaEndpoint().equals(self.kafkaEndpoint())
                         && listed.topicDefaults().equals(self.topicDefaults()));
     }
 
@@ -142,7 +141,7 @@ public final class BrokerSession {
                     requiredVersion = version;
                     fencedAtRegistration = fenced;
                     registered = true;
-                    LOG.info("registered as broker {} at {}", self.id(), self.endpoint());
+                    LOG.info("registered as broker {} at {}", self.id(), self.listeners());
                     return 0;
                 }));
     }

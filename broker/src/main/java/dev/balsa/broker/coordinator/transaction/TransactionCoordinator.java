@@ -213,7 +213,7 @@ public final class TransactionCoordinator extends Coordinator {
             return Failure.of(
                             ErrorReason.NOT_COORDINATOR,
                             "the transaction coordinator is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, "", term));
+                    .withLeader(new LeaderAddress(leaderId, term));
         }
 
         @Override

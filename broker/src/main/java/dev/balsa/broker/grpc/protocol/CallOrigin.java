@@ -25,7 +25,7 @@ import java.util.Objects;
  * @param host an IP address, or empty if unknown
  */
 public record CallOrigin(String host, String listener, String clientId) {
-    private static final Context.Key<CallOrigin> KEY = Context.keyWithDefault("origin", new CallOrigin("", "grpc", ""));
+    private static final Context.Key<CallOrigin> KEY = Context.keyWithDefault("origin", new CallOrigin("", "GRPC", ""));
     private static final Metadata.Key<byte[]> PRINCIPAL =
             Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER);
     private static final Metadata.Key<String> CREDENTIAL_ID =
@@ -50,14 +50,14 @@ public record CallOrigin(String host, String listener, String clientId) {
         return context.withValues(KEY, this, CallPrincipal.KEY, principal);
     }
 
-    /** Returns the interceptor for the client listener. */
-    public static ServerInterceptor direct() {
+    /** Returns the interceptor for a client listener. */
+    public static ServerInterceptor direct(String listener) {
         return new ServerInterceptor() {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
                 return Contexts.interceptCall(
-                        Context.current().withValue(KEY, new CallOrigin(remoteHost(call), "grpc", clientId(headers))),
+                        Context.current().withValue(KEY, new CallOrigin(remoteHost(call), listener, clientId(headers))),
                         call,
                         headers,
                         next);

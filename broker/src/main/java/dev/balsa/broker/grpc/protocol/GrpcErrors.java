@@ -16,6 +16,7 @@ import io.grpc.protobuf.StatusProto;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,8 @@ public final class GrpcErrors {
 
     static final String DEFINITE = "definitely_not_written";
 
+    private static final String LEADER_ID = "leader_id";
+    private static final String LEADER_EPOCH = "leader_epoch";
     private static final String DOMAIN = "balsa";
 
     /** A status travels twice in the trailers, once escaped, and clients accept 8 KiB of them. */
@@ -56,11 +59,8 @@ public final class GrpcErrors {
         trailers.put(REASON_TRAILER, failure.reason().name());
         LeaderAddress leader = failure.leader();
         if (leader != null && leader.isKnown()) {
-            info.putMetadata("leader_id", Integer.toString(leader.leaderId()))
-                    .putMetadata("leader_endpoint", leader.endpoint())
-                    .putMetadata("leader_epoch", Integer.toString(leader.leaderEpoch()));
-            trailers.put(
-                    LEADER_TRAILER, leader.leaderId() + "@" + leader.endpoint() + ";epoch=" + leader.leaderEpoch());
+            info.putMetadata(LEADER_ID, Integer.toString(leader.leaderId()))
+                    .putMetadata(LEADER_EPOCH, Integer.toString(leader.leaderEpoch()));
         }
         com.google.rpc.Status.Builder status = com.google.rpc.Status.newBuilder()
                 .setCode(failure.reason().code().value())
@@ -74,6 +74,29 @@ public final class GrpcErrors {
                     .build()));
         }
         return StatusProto.toStatusRuntimeException(status.build(), trailers);
+    }
+
+    /**
+     * Adds the leader's address to the trailers of an error that names a leader.
+     *
+     * @param endpoints returns a broker's host:port for this client, or an empty string
+     */
+    public static void addLeaderEndpoint(Status status, Metadata trailers, IntFunction<String> endpoints) {
+        ErrorInfo info = trailers.containsKey(REASON_TRAILER) ? errorInfo(status.asException(trailers)) : null;
+        if (info == null || !info.containsMetadata(LEADER_ID)) {
+            return;
+        }
+        int leaderId = Integer.parseInt(info.getMetadataOrThrow(LEADER_ID));
+        String endpoint = endpoints.apply(leaderId);
+        trailers.discardAll(LEADER_TRAILER);
+        trailers.put(LEADER_TRAILER, leaderId + "@" + endpoint + ";epoch=" + info.getMetadataOrThrow(LEADER_EPOCH));
+        Any located = Any.pack(info.toBuilder().putMetadata("leader_endpoint", endpoint).build());
+        // Replaces the details in the trailers that it is given.
+        var _ = StatusProto.toStatusRuntimeException(
+                StatusProto.fromStatusAndTrailers(status, trailers).toBuilder()
+                        .setDetails(0, located)
+                        .build(),
+                trailers);
     }
 
     /** Shortens a description that would exceed the client's limit for trailers, which breaks its connection. */

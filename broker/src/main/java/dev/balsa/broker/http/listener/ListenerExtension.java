@@ -4,7 +4,7 @@ import dev.balsa.broker.peer.transport.EventLoops;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** Serves {@code kafka.listener}. Found with {@link java.util.ServiceLoader}, and only if that option is set. */
+/** Serves the Kafka protocol. Found with {@link java.util.ServiceLoader}, and only if a listener needs it. */
 public interface ListenerExtension {
     /** A bound listener. Thread-safe. */
     interface Bound extends AutoCloseable {

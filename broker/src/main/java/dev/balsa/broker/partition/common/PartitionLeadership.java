@@ -70,7 +70,7 @@ public final class PartitionLeadership {
                     "no leader of " + partition + " is known at the moment; try again shortly", NO_LEADER_RETRY_MS);
         }
         return Failure.of(ErrorReason.NOT_LEADER, "broker " + leaderId + " leads " + partition + "; retry there")
-                .withLeader(new LeaderAddress(leaderId, "", term));
+                .withLeader(new LeaderAddress(leaderId, term));
     }
 
     /** Returns the error for a new leader that has not yet applied all entries committed in earlier terms. */
@@ -83,7 +83,7 @@ public final class PartitionLeadership {
                         ErrorReason.STALE_LEADER_EPOCH,
                         "the request has leader epoch " + claimedEpoch + " for " + partition
                                 + ", but the current epoch is " + term + "; refresh the metadata")
-                .withLeader(new LeaderAddress(leaderId, "", term));
+                .withLeader(new LeaderAddress(leaderId, term));
     }
 
     /** Returns the error for a write that was appended but not committed when leadership was lost. */
@@ -92,7 +92,7 @@ public final class PartitionLeadership {
                         ErrorReason.LEADERSHIP_LOST,
                         "this broker lost the leadership of " + partition
                                 + " while the batch was in flight: it may or may not be written; only an idempotent retry is safe")
-                .withLeader(new LeaderAddress(leaderId, "", term));
+                .withLeader(new LeaderAddress(leaderId, term));
     }
 
     private static Failure noLeader(String message, long retryAfterMs) {

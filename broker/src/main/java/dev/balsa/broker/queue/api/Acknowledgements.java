@@ -231,7 +231,7 @@ final class Acknowledgements {
 
     private AcknowledgeResult failed(Failure failure) {
         return AcknowledgeResult.newBuilder()
-                .setError(CommonMessages.toPartitionError(shared.router().withEndpoint(failure)))
+                .setError(CommonMessages.toPartitionError(failure))
                 .build();
     }
 

@@ -121,7 +121,6 @@ public final class QueueApi {
                 accessControl.watch(access, check, denial -> call.completeExceptionally(denial.toException()));
         context.onCancel(() -> call.cancel(false));
         return call.whenComplete((_, _) -> watch.close())
-                .exceptionallyCompose(thrown -> Futures.failed(shared.router().withEndpoint(Futures.failure(thrown))))
                 .thenCompose(records -> records.getSerializedSize() <= PartitionSource.MAX_INLINE_BYTES
                         ? CompletableFuture.completedFuture(records)
                         : CompletableFuture.supplyAsync(

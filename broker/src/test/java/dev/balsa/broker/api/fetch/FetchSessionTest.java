@@ -421,9 +421,4 @@ class FetchSessionTest implements LeaderLookup {
     public Route find(PartitionId partition) {
         return new Route.Known(groups.get(partition.partition()).id(), LeaderAddress.UNKNOWN);
     }
-
-    @Override
-    public String endpoint(int brokerId) {
-        return "";
-    }
 }

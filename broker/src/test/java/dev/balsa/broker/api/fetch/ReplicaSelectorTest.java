@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -25,18 +26,18 @@ class ReplicaSelectorTest {
     void nearbyBrokerHasTheRackAndTheListenerOfTheClient() {
         ReplicaSelector selector = selector(true);
         assertTrue(
-                selector.forRack("a", BrokerRegistration::endpoint).isNearby().test(1));
+                selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(1));
         assertFalse(
-                selector.forRack("a", BrokerRegistration::endpoint).isNearby().test(2));
+                selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(2));
         assertFalse(
-                selector.forRack("b", BrokerRegistration::endpoint).isNearby().test(1));
-        assertFalse(selector.forRack("a", BrokerRegistration::kafkaEndpoint)
+                selector.forRack("b", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(1));
+        assertFalse(selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "OTHER"))
                 .isNearby()
                 .test(1));
     }
 
     @Test
     void referralsCanBeTurnedOff() {
-        assertEquals(ReadPreference.ANY_REPLICA, selector(false).forRack("a", BrokerRegistration::endpoint));
+        assertEquals(ReadPreference.ANY_REPLICA, selector(false).forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")));
     }
 }

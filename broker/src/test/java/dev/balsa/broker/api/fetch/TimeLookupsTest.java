@@ -90,9 +90,4 @@ class TimeLookupsTest implements LeaderLookup {
     public Route find(PartitionId partition) {
         return new Route.UnknownTopic();
     }
-
-    @Override
-    public String endpoint(int brokerId) {
-        return "";
-    }
 }

@@ -316,7 +316,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
             return Failure.of(
                             ErrorReason.NOT_COORDINATOR,
                             "the group coordinator is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, "", term));
+                    .withLeader(new LeaderAddress(leaderId, term));
         }
 
         @Override

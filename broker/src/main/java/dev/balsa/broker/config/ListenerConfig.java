@@ -1,0 +1,46 @@
+package dev.balsa.broker.config;
+
+import dev.balsa.common.net.Endpoint;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One client listener of this node.
+ *
+ * @param name in upper case
+ * @param address what it binds
+ * @param advertised what its clients are told; port 0 stands for the bound port
+ * @param origin the option that defines it, with its value, for messages
+ * @param options the configuration with the overrides of this listener
+ */
+public record ListenerConfig(
+        String name,
+        ListenerProtocol protocol,
+        SecurityProtocol securityProtocol,
+        Endpoint address,
+        Endpoint advertised,
+        String origin,
+        BrokerConfig options) {
+    /** The name of the HTTP listener in {@code listener.name.http.*}. */
+    public static final String HTTP = "http";
+
+    /**
+     * Returns the listeners of the simple options, and then the named ones.
+     *
+     * @param problems receives the conflicts; the result is valid only if there are none
+     */
+    public static List<ListenerConfig> all(BrokerConfig config, List<String> problems) {
+        return new ListenerResolver(config, problems).resolve();
+    }
+
+    /** Returns the listeners of a configuration that has been checked. */
+    public static List<ListenerConfig> all(BrokerConfig config) {
+        return all(config, new ArrayList<>());
+    }
+
+    /** Whether the security protocol was not chosen, but follows from the other options. */
+    public boolean hasImpliedSecurity() {
+        return name.equals(protocol.name())
+                && !options.get(ListenerKeys.SECURITY_PROTOCOLS).containsKey(name);
+    }
+}

@@ -1,0 +1,95 @@
+package dev.balsa.broker.security;
+
+import dev.balsa.common.net.ChannelSecurity;
+import dev.balsa.common.tls.CurrentSslContext;
+import dev.balsa.common.tls.HandshakeErrors;
+import dev.balsa.common.tls.Pem;
+import dev.balsa.common.tls.Reloadable;
+import dev.balsa.common.tls.TlsIdentity;
+import dev.balsa.common.tls.Trust;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Supplies the TLS contexts for connections between brokers, which follow changes to the PEM files. Thread-safe. */
+public final class PeerTls {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
+    private static final long REJECTION_LOG_INTERVAL_MS = 5_000;
+
+    private record Contexts(SslContext listener, SslContext channels, Instant expiry) {}
+
+    private final InstantSource clock;
+    private final AtomicLong nextRejectionLogMs = new AtomicLong();
+    private final TlsFiles<Contexts> contexts;
+
+    /** @throws IOException if a file is unusable, or the other brokers would reject this one */
+    PeerTls(SecuritySettings.PeerFiles files, InstantSource clock) throws IOException {
+        this.clock = clock;
+        contexts = new TlsFiles<>("peer", new Reloadable<>(files.files(), () -> load(files)), Contexts::expiry, clock);
+    }
+
+    /** Accepts only brokers. */
+    public SslContext listenerContext() {
+        return new CurrentSslContext(() -> contexts.get().listener());
+    }
+
+    /** Presents this broker's certificate, and accepts only that of a broker on the dialed host. */
+    public ChannelSecurity channels() {
+        return new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
+    }
+
+    TlsFiles<?> files() {
+        return contexts;
+    }
+
+    private Contexts load(SecuritySettings.PeerFiles files) throws IOException {
+        TlsIdentity own = TlsIdentity.read(files.certificate(), files.key());
+        List<X509Certificate> clientCas = new ArrayList<>();
+        for (Path file : files.clientCas()) {
+            clientCas.addAll(Pem.read(file).certificates());
+        }
+        PeerTrust peers = new PeerTrust(
+                Trust.of(Pem.read(files.ca()).certificates()),
+                clientCas.isEmpty() ? null : Trust.of(clientCas),
+                files.names(),
+                this::logRejection);
+        try {
+            peers.checkClientTrusted(
+                    own.chain().toArray(X509Certificate[]::new), own.key().getAlgorithm());
+        } catch (CertificateException e) {
+            throw new IOException(
+                    "other brokers would reject this one: the certificate in " + files.certificate() + " "
+                            + HandshakeErrors.describeCertificate(e),
+                    e);
+        }
+        return new Contexts(
+                GrpcSslContexts.configure(TlsContexts.server(own, peers, ClientAuth.REQUIRE))
+                        .build(),
+                GrpcSslContexts.forClient()
+                        .keyManager(own.keyManagers())
+                        .trustManager(peers)
+                        .protocols(TlsContexts.PROTOCOLS)
+                        .endpointIdentificationAlgorithm("HTTPS")
+                        .build(),
+                TlsContexts.expiry(own));
+    }
+
+    private void logRejection(String cause) {
+        long nowMs = clock.millis();
+        long dueMs = nextRejectionLogMs.get();
+        if (nowMs >= dueMs && nextRejectionLogMs.compareAndSet(dueMs, nowMs + REJECTION_LOG_INTERVAL_MS)) {
+            LOG.warn("Rejected a connection to the peer listener: {}", cause);
+        }
+    }
+}
