@@ -5,13 +5,18 @@ set -euo pipefail
 # Rewrites hostN:PORT and nodeN:PORT on standard input, each to a port of its own.
 to_loopback() {
   local script="" port=$FIRST_PORT address
-  for address in {host,node}{1,2,3}:{9092,9192}; do
+  for address in {host,node}{1,2,3}:{9092,9093,9192,9392,9393}; do
     script+="s/$address/127.0.0.1:$((port++))/g;"
   done
   sed "$script"
 }
 
 balsa() {
+  if [[ $* == "certificate issue "*--host* ]]; then set -- "$@" --host 127.0.0.1; fi
+  if [[ -e $SITE/admin.properties ]]; then
+    to_loopback < "$SITE/admin.properties" > "$SITE/local.properties"
+    set -- "$@" --profile "$SITE/local.properties"
+  fi
   BALSA_BOOTSTRAP=$(to_loopback <<< "$BALSA_BOOTSTRAP") "${BALSA[@]}" "$@"
 }
 
@@ -22,11 +27,14 @@ ssh() (
   eval "$(sed -E 's# /(opt|etc|var/lib)/balsa# \1/balsa#g' <<< "$*")"
 )
 
+# There is no user balsa.
+chown() { :; }
+
 systemctl() {
   case $* in
     "start balsa" | "enable --now balsa")
-      # The listeners bind their advertised addresses instead of all interfaces. No runbook uses a Kafka client.
-      sed -E -e '/^(peer\.|(advertised\.)?kafka\.)?listener=/d' -e 's/0.0.0.0:9292/127.0.0.1:0/' -e 's#=/var/#=var/#' -e '/^advertised\./{p;s/^advertised\.//;}' \
+      # The listeners bind their advertised addresses instead of all interfaces.
+      sed -E -e '/^(peer\.|kafka\.)?listener=/d' -e 's/0.0.0.0:9292/127.0.0.1:0/' -e 's#=/(var|etc)/#=\1/#' -e '/^advertised\./{p;s/^advertised\.//;}' \
         etc/balsa/server.properties | to_loopback > local.properties
       (
         unset BALSA_BOOTSTRAP

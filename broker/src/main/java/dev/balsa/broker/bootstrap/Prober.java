@@ -1,7 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.peer.transport.DiscoveryService;
-import dev.balsa.common.tls.HandshakeErrors;
+import dev.balsa.broker.peer.transport.PeerTlsErrors;
 import dev.balsa.proto.internal.v1.NodeState;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -227,7 +227,7 @@ public final class Prober implements AutoCloseable {
                             Throwable cause = status.getCause();
                             String problem =
                                     String.valueOf(cause == null ? status.getDescription() : cause.getMessage());
-                            failed(id, peer, Objects.requireNonNullElse(HandshakeErrors.describe(cause), problem));
+                            failed(id, peer, Objects.requireNonNullElse(PeerTlsErrors.describe(status), problem));
                             discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
                         }
                     }

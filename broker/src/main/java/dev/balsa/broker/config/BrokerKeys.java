@@ -343,6 +343,11 @@ public final class BrokerKeys {
             ConfigType.flag(),
             "false",
             "Denies every request that no ACL allows, unless it comes from one of super.users. Set it on all brokers.");
+    public static final ConfigKey<Boolean> AUTHORIZATION_LOG_ONLY = key(
+            "authorization.log.only",
+            ConfigType.flag(),
+            "false",
+            "Serves the requests that no ACL allows, and writes them to the audit log. Overrides authorization.enable.");
     public static final ConfigKey<List<String>> SUPER_USERS = key(
             "super.users",
             ConfigType.ofText("User:NAME, separated by semicolons", BrokerKeys::principals)

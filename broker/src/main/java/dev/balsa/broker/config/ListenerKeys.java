@@ -55,6 +55,7 @@ public final class ListenerKeys {
             TlsKeys.KEY,
             TlsKeys.CLIENT_CA,
             TlsKeys.CLIENT_AUTH,
+            TlsKeys.PRINCIPAL_RULES,
             TlsKeys.METHODS,
             TlsKeys.SASL_MECHANISMS,
             TlsKeys.JWKS_URL,

@@ -20,6 +20,12 @@ public final class TlsKeys {
             file("ssl.key.location", "PEM file with the unencrypted RSA or ECDSA key of ssl.certificate.location.");
     public static final ConfigKey<Optional<Path>> CLIENT_CA = file(
             "ssl.ca.location", "PEM file with the CAs of client certificates. Required for the method certificate.");
+    public static final ConfigKey<Optional<PrincipalRules>> PRINCIPAL_RULES = key(
+            "ssl.principal.mapping.rules",
+            ConfigType.optional(ConfigType.ofText("DEFAULT or RULE:pattern/replacement/[LU], separated by commas", PrincipalRules::parse)),
+            "",
+            "Maps the subject of a client certificate to a user name, as in Kafka. DEFAULT is the whole subject. If empty,"
+                    + " the user name is the common name.");
     public static final ConfigKey<Integer> RELOAD_INTERVAL_MS = key(
             "ssl.reload.interval.ms",
             ConfigType.number(10, 86_400_000),
@@ -39,6 +45,17 @@ public final class TlsKeys {
             "",
             "Common names of the brokers' certificates. If empty, any certificate from peer.ssl.ca.location is a"
                     + " broker's, unless ssl.ca.location also trusts it.");
+    public static final ConfigKey<PeerTlsMode> PEER_MODE = key(
+            "peer.ssl.mode",
+            ConfigType.choice(PeerTlsMode.class),
+            "require",
+            "Turns on TLS between running brokers, with one rolling restart per value: accept serves TLS and plaintext and"
+                    + " connects in plaintext, prefer connects with TLS, and require rejects plaintext. Needs a certificate.");
+    public static final ConfigKey<Boolean> HTTP_PLAINTEXT_ENABLE = key(
+            "http.plaintext.enable",
+            ConfigType.flag(),
+            "false",
+            "Whether an HTTP listener with TLS also serves plaintext requests, as User:ANONYMOUS, while its clients move to TLS.");
     public static final ConfigKey<Boolean> HTTP_ENABLE = key(
             "http.ssl.enable",
             ConfigType.flag(),

@@ -3,6 +3,7 @@ package dev.balsa.broker.frontend;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.AdminApi;
+import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.ElectionApi;
@@ -59,6 +60,7 @@ public record BrokerApi(
         FaultApi faults,
         GroupFaultApi groupFaults,
         SecurityApi security,
+        ClientsApi clients,
         AccessControl access,
         Relay relay,
         MaintenanceApi maintenance) {

@@ -1,8 +1,10 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.grpc.protocol.CallOrigin;
 import dev.balsa.broker.grpc.protocol.CallPrincipal;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
+import dev.balsa.broker.security.ListenerClients;
 import dev.balsa.broker.security.ListenerSecurity;
 import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.LoginSession;
@@ -24,19 +26,23 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
 
 /** Authenticates every call on a client listener, except health checks, before any of its messages is parsed. */
 final class CallAuthentication implements ServerInterceptor {
     private static final Attributes.Key<LoginSession> SESSION = Attributes.Key.create("login-session");
+    private static final Attributes.Key<ListenerClients.Connection> CLIENT = Attributes.Key.create("listener-client");
 
     private final String listener;
     private final Authenticator authenticator;
+    private final ListenerClients clients;
     private final ScheduledExecutorService timer;
 
     /** @param timer ends the streams whose token expires */
     CallAuthentication(ListenerSecurity security, ScheduledExecutorService timer) {
         this.listener = security.name();
         this.authenticator = security.authenticator();
+        this.clients = security.clients();
         this.timer = timer;
     }
 
@@ -50,7 +56,16 @@ final class CallAuthentication implements ServerInterceptor {
                         : "";
                 LoginSession session = authenticator.newSession(
                         listener, host, ListenerTls.certificates(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
-                return connection.toBuilder().set(SESSION, session).build();
+                return connection.toBuilder().set(SESSION, session).set(CLIENT, clients.open(host)).build();
+            }
+
+            /** @param connection null if it has never become ready */
+            @Override
+            public void transportTerminated(@Nullable Attributes connection) {
+                ListenerClients.Connection client = connection == null ? null : connection.get(CLIENT);
+                if (client != null) {
+                    client.close();
+                }
             }
         };
     }
@@ -58,8 +73,11 @@ final class CallAuthentication implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (!authenticator.isEnabled()
-                || HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+        if (HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+            return next.startCall(call, headers);
+        }
+        if (!authenticator.isEnabled()) {
+            noteClient(call, Principal.ANONYMOUS, headers);
             return next.startCall(call, headers);
         }
         LoginSession session = Objects.requireNonNull(call.getAttributes().get(SESSION));
@@ -71,6 +89,10 @@ final class CallAuthentication implements ServerInterceptor {
         DeferredListener<Q> deferred = new DeferredListener<>(call);
         var _ = login.whenComplete((_, _) -> deferred.start(() -> start(login, call, headers, next)));
         return deferred;
+    }
+
+    private static void noteClient(ServerCall<?, ?> call, Principal principal, Metadata headers) {
+        Objects.requireNonNull(call.getAttributes().get(CLIENT)).onRequest(principal, CallOrigin.clientId(headers));
     }
 
     private <Q, R> ServerCall.Listener<Q> start(
@@ -86,6 +108,7 @@ final class CallAuthentication implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         Principal login = result.resultNow();
+        noteClient(call, login, headers);
         Context context = Context.current().withValue(CallPrincipal.KEY, login);
         boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
         if (isUnary || login.expiresAtMs() == Principal.NEVER) {

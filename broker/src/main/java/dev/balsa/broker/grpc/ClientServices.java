@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.HistoryApi;
@@ -65,7 +66,7 @@ public final class ClientServices {
                 configs(identity, api.configs(), forwarder),
                 membership(identity, api.membership(), forwarder),
                 backups(identity, api.backups(), forwarder),
-                security(identity, api.security(), forwarder),
+                security(identity, api.security(), api.clients(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
         return services.stream().map(service -> ServerInterceptors.intercept(service, addresses)).toList();
@@ -146,9 +147,10 @@ public final class ClientServices {
                 .build();
     }
 
-    private static ServerServiceDefinition security(BrokerIdentity identity, SecurityApi api, Forwarder forwarder) {
+    private static ServerServiceDefinition security(BrokerIdentity identity, SecurityApi api, ClientsApi clients, Forwarder forwarder) {
         return new ServiceBuilder(SecurityServiceGrpc.getServiceDescriptor(), identity)
                 .addImmediate(SecurityServiceGrpc.getGetPrincipalMethod(), (call, _) -> api.describePrincipal(call))
+                .add(SecurityServiceGrpc.getListClientsMethod(), clients::list)
                 .add(SecurityServiceGrpc.getSetUserMethod(), forwarder, api::setUser)
                 .add(SecurityServiceGrpc.getDeleteUserMethod(), forwarder, api::deleteUser)
                 .add(SecurityServiceGrpc.getAlterUserCredentialMethod(), forwarder, api::alterUserCredential)

@@ -199,7 +199,7 @@ final class ApiCall {
         if (deadline != null) {
             cancellable.addListener(_ -> submit(ApiCall::exceedDeadline), Runnable::run);
         }
-        whenDone(HttpLogins.logIn(broker.authenticator(), exchange.request(), LOGIN_TIMEOUT), user -> {
+        whenDone(broker.logins().logIn(exchange.request(), LOGIN_TIMEOUT), user -> {
             principal = user;
             input.checkHeaders(framing);
             read(input.origin().addTo(cancellable, user));

@@ -4,11 +4,13 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.security.Authenticator;
+import dev.balsa.broker.security.BrokerSecurity;
 import java.time.Duration;
 import java.util.OptionalInt;
 import org.eclipse.jetty.http.HttpFields;
@@ -21,13 +23,15 @@ public final class BrokerAccess {
     private final BrokerApi api;
     private final ClientMemory memory;
     private final Authenticator authenticator;
+    private final HttpLogins logins;
     private final LocalServer services;
     /** Scrapes and extensions together may use as much memory as one gRPC connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
-    public BrokerAccess(BrokerApi api, ClientMemory memory, Authenticator authenticator, LocalServer services) {
+    public BrokerAccess(BrokerApi api, ClientMemory memory, BrokerSecurity security, LocalServer services) {
         this.services = services;
-        this.authenticator = authenticator;
+        this.authenticator = security.listener(ListenerConfig.HTTP).authenticator();
+        this.logins = new HttpLogins(security);
         this.api = api;
         this.memory = memory;
     }
@@ -38,6 +42,10 @@ public final class BrokerAccess {
 
     Authenticator authenticator() {
         return authenticator;
+    }
+
+    HttpLogins logins() {
+        return logins;
     }
 
     BrokerApi api() {
@@ -52,7 +60,7 @@ public final class BrokerAccess {
      */
     RequestContext context(Request request, Duration timeout) throws FailureException {
         return new HttpCall(
-                HttpLogins.authenticate(authenticator, request, timeout),
+                logins.authenticate(request, timeout),
                 request,
                 timeout,
                 new MemoryAccount(memory, shares));
@@ -65,6 +73,7 @@ public final class BrokerAccess {
     OptionalInt rejectionStatus(Failure failure, Request request, HttpFields.Mutable responseHeaders) {
         // A browser sends a password only after a challenge, also to a listener that admits anonymous clients.
         boolean mayLogIn = authenticator.accepts(AuthenticationMethod.PASSWORD)
+                && !logins.isAlwaysAnonymous(request)
                 && !request.getHeaders().contains(HttpHeader.AUTHORIZATION)
                 && TlsConnectors.certificates(request).isEmpty();
         int status = switch (failure.reason()) {

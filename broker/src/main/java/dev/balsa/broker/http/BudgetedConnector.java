@@ -45,7 +45,7 @@ final class BudgetedConnector extends ServerConnector {
     BudgetedConnector(Server server, HttpBudget budget, @Nullable ListenerTls tls, WrongPortLog wrongPorts) {
         super(server, 1, 1, HttpProtocols.factories(tls));
         this.budget = budget;
-        this.wrongPorts = wrongPorts;
+        this.wrongPorts = tls != null && tls.servesPlaintext() ? WrongPortLog.silent() : wrongPorts;
         this.expectsTls = tls != null;
         addBean(new Admissions());
     }

@@ -1,14 +1,20 @@
 package dev.balsa.broker.http;
 
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.security.Authenticator;
+import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.ListenerClients;
+import dev.balsa.broker.security.ListenerSecurity;
+import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -21,12 +27,37 @@ import org.eclipse.jetty.server.Request;
 final class HttpLogins {
     private static final String SESSION = LoginSession.class.getName();
 
-    private HttpLogins() {}
+    private final BrokerSecurity security;
+    private final ListenerSecurity listener;
+
+    HttpLogins(BrokerSecurity security) {
+        this.security = security;
+        this.listener = security.listener(ListenerConfig.HTTP);
+    }
 
     /** The future is usually complete already. It fails with a {@link FailureException}. */
-    static CompletableFuture<Principal> logIn(Authenticator authenticator, Request request, Duration timeout) {
+    CompletableFuture<Principal> logIn(Request request, Duration timeout) {
+        ListenerClients clients = security.httpClients(TlsConnectors.isEncrypted(request));
+        String host = host(request);
+        String clientId = Objects.requireNonNullElse(
+                request.getHeaders().get("Balsa-Client-Id"),
+                Objects.requireNonNullElse(request.getHeaders().get(HttpHeader.USER_AGENT), ""));
+        CompletableFuture<Principal> login = isAlwaysAnonymous(request)
+                ? CompletableFuture.completedFuture(Principal.ANONYMOUS)
+                : verify(request, timeout);
+        var _ = login.thenAccept(principal -> clients.onRequest(host, principal, clientId));
+        return login;
+    }
+
+    /** Whether the request is served only because of {@code http.plaintext.enable}. */
+    boolean isAlwaysAnonymous(Request request) {
+        ListenerTls tls = listener.tls();
+        return tls != null && tls.servesPlaintext() && !TlsConnectors.isEncrypted(request);
+    }
+
+    private CompletableFuture<Principal> verify(Request request, Duration timeout) {
         // The copy keeps the timeout from failing other requests that wait for the same login.
-        return session(authenticator, request)
+        return session(listener.authenticator(), request)
                 .authenticate(request.getHeaders().get(HttpHeader.AUTHORIZATION))
                 .copy()
                 .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
@@ -50,10 +81,10 @@ final class HttpLogins {
     }
 
     /** Blocks while a password or token is verified. */
-    static Principal authenticate(Authenticator authenticator, Request request, Duration timeout)
+    Principal authenticate(Request request, Duration timeout)
             throws FailureException {
         try {
-            return logIn(authenticator, request, timeout).get();
+            return logIn(request, timeout).get();
         } catch (ExecutionException e) {
             throw Futures.failure(e.getCause()).toException();
         } catch (InterruptedException e) {

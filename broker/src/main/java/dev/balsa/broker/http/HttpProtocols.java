@@ -54,7 +54,7 @@ final class HttpProtocols {
         if (tls == null) {
             return new ConnectionFactory[] {new Http1(http), new Http2(http, "h2c")};
         }
-        TlsConnectors.requireTls(http);
+        TlsConnectors.configure(http, tls);
         return TlsConnectors.factories(tls, new Http1(http), new Http2(http, "h2"));
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.broker.http;
 
+import dev.balsa.broker.api.access.Enforcement;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.FailureException;
@@ -35,7 +36,7 @@ final class MetricsGuard extends Handler.Wrapper {
             return false;
         }
         BrokerConfig config = node.config();
-        boolean admitsEveryClient = !config.get(BrokerKeys.AUTHORIZATION_ENABLE)
+        boolean admitsEveryClient = Enforcement.of(config) == Enforcement.OFF
                 && ListenerSecuritySettings.ofHttp(config, new ArrayList<>()).allowsAnonymous();
         if (admitsEveryClient || config.get(BrokerKeys.METRICS_ANONYMOUS_ENABLE)) {
             return super.handle(request, response, callback);

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 final class TlsConnectors {
     private TlsConnectors() {}
 
-    static void requireTls(HttpConfiguration http) {
-        // Plaintext is parsed only to tell the client what is wrong.
+    static void configure(HttpConfiguration http, ListenerTls tls) {
+        // Plaintext is always parsed, if only to tell the client what is wrong.
         http.addCustomizer((request, _) -> {
-            if (session(request) == null) {
+            if (!isEncrypted(request) && !tls.servesPlaintext()) {
                 throw new HttpException.RuntimeException(
                         HttpStatus.BAD_REQUEST_400, "this port requires TLS; use https://");
             }
@@ -46,6 +46,10 @@ final class TlsConnectors {
     static List<X509Certificate> certificates(Request request) {
         EndPoint.SslSessionData session = session(request);
         return ListenerTls.certificates(session == null ? null : session.sslSession());
+    }
+
+    static boolean isEncrypted(Request request) {
+        return session(request) != null;
     }
 
     private static EndPoint.@Nullable SslSessionData session(Request request) {

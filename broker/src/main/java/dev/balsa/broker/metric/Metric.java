@@ -21,6 +21,8 @@ public enum Metric {
     REQUEST_DURATION_SECONDS(
             Type.HISTOGRAM, "Duration of unary requests, including the wait of a long poll.", "method"),
     CLIENT_CONNECTIONS(Type.GAUGE, "Open client connections."),
+    LISTENER_CONNECTIONS(Type.GAUGE, "Open connections of each gRPC and Kafka listener.", "listener"),
+    ACL_DENIALS(Type.COUNTER, "Operations that the ACLs have denied or, with authorization.log.only, would have."),
     CLIENT_MEMORY_USED_BYTES(Type.GAUGE, "Memory reserved for client requests and responses.", "budget"),
     CLIENT_MEMORY_LIMIT_BYTES(Type.GAUGE, "Size of the budget, beyond which clients are throttled.", "budget"),
 

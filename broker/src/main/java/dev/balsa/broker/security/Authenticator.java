@@ -215,7 +215,10 @@ public final class Authenticator {
 
     private static Principal verify(ListenerTls tls, Client client) throws FailureException {
         validate(tls, client);
-        return principal(CommonName.of(client.chain().getFirst()));
+        X509Certificate certificate = client.chain().getFirst();
+        return principal(tls.userName(certificate)
+                .orElseThrow(() -> invalid("the subject " + Printable.of(certificate.getSubjectX500Principal().getName())
+                        + " matches none of ssl.principal.mapping.rules; use another certificate, or add a rule")));
     }
 
     private static void validate(ListenerTls tls, Client client) throws FailureException {

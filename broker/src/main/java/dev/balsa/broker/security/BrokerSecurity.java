@@ -1,12 +1,15 @@
 package dev.balsa.broker.security;
 
 import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.broker.config.ListenerConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -34,6 +37,7 @@ public final class BrokerSecurity implements AutoCloseable {
 
     private final Map<String, ListenerSecurity> listeners = new LinkedHashMap<>();
     private final List<TlsFiles<?>> files = new ArrayList<>();
+    private final Map<String, ListenerClients> clients = new LinkedHashMap<>();
     private final List<ExecutorService> threads = new ArrayList<>();
     private final @Nullable PeerTls peerTls;
     private final WrongPortLog wrongPorts;
@@ -70,8 +74,13 @@ public final class BrokerSecurity implements AutoCloseable {
         var throttle = new LoginThrottle(dependencies.nanos());
         settings.listeners().forEach((name, listener) -> {
             var authenticator = new Authenticator(listener, tls.get(name), users, throttle, workers, clock);
-            security.listeners.put(name, new ListenerSecurity(name, tls.get(name), authenticator, wrongPorts));
+            var clients = new ListenerClients(dependencies.nanos());
+            security.clients.put(name.toUpperCase(Locale.ROOT), clients);
+            security.listeners.put(name, new ListenerSecurity(name, tls.get(name), authenticator, wrongPorts, clients));
         });
+        if (tls.containsKey(ListenerConfig.HTTP)) {
+            security.clients.putIfAbsent("HTTPS", new ListenerClients(dependencies.nanos()));
+        }
         return security;
     }
 
@@ -109,6 +118,16 @@ public final class BrokerSecurity implements AutoCloseable {
         return files.stream()
                 .mapToLong(listener -> listener.remainingValidity().toMillis())
                 .min();
+    }
+
+    /** The clients of each listener, by its name in upper case. */
+    public Map<String, ListenerClients> clients() {
+        return Collections.unmodifiableMap(clients);
+    }
+
+    /** The HTTP listener can serve both kinds of clients, and operators need to tell them apart. */
+    public ListenerClients httpClients(boolean usesTls) {
+        return Objects.requireNonNull(clients.get(usesTls ? "HTTPS" : "HTTP"));
     }
 
     public WrongPortLog wrongPorts() {

@@ -9,4 +9,4 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for plaintext
  */
 public record ListenerSecurity(
-        String name, @Nullable ListenerTls tls, Authenticator authenticator, WrongPortLog wrongPorts) {}
+        String name, @Nullable ListenerTls tls, Authenticator authenticator, WrongPortLog wrongPorts, ListenerClients clients) {}

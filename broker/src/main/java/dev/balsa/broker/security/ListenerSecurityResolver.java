@@ -1,6 +1,5 @@
 package dev.balsa.broker.security;
 
-import java.net.MalformedURLException;
 import static dev.balsa.broker.config.AuthenticationMethod.ANONYMOUS;
 import static dev.balsa.broker.config.AuthenticationMethod.CERTIFICATE;
 import static dev.balsa.broker.config.AuthenticationMethod.JWT;
@@ -8,12 +7,14 @@ import static dev.balsa.broker.config.AuthenticationMethod.PASSWORD;
 
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.config.SecurityProtocol;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.security.ListenerSecuritySettings.Jwt;
 import dev.balsa.broker.security.ListenerSecuritySettings.Tls;
 import dev.balsa.common.config.ConfigKey;
+import java.net.MalformedURLException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -125,7 +126,9 @@ record ListenerSecurityResolver(
         Optional<Path> key = config.get(TlsKeys.KEY);
         if (protocol.usesTls() && certificate.isPresent() && key.isPresent()) {
             return new Tls(
-                    certificate.get(), key.get(), config.get(TlsKeys.CLIENT_CA).orElse(null));
+                    certificate.get(), key.get(), config.get(TlsKeys.CLIENT_CA).orElse(null),
+                    config.get(TlsKeys.PRINCIPAL_RULES).orElse(null),
+                    name.equalsIgnoreCase(ListenerConfig.HTTP) && config.get(TlsKeys.HTTP_PLAINTEXT_ENABLE));
         }
         if (protocol.usesTls()) {
             problems.add("the listener " + name + " is " + protocol + "; set " + option(TlsKeys.CERTIFICATE) + " and "

@@ -4,6 +4,7 @@ import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerKeys;
+import dev.balsa.broker.config.PrincipalRules;
 import dev.balsa.broker.config.SecurityProtocol;
 import dev.balsa.broker.config.TlsKeys;
 import java.net.URL;
@@ -27,8 +28,12 @@ public record ListenerSecuritySettings(
         Set<String> saslMechanisms,
         boolean requiresCertificate,
         @Nullable Jwt jwt) {
-    /** @param clientCa null if there is none */
-    public record Tls(Path certificate, Path key, @Nullable Path clientCa) {
+    /**
+     * @param clientCa null if there is none
+     * @param principalRules null if a client is known by the common name of its certificate
+     * @param servesPlaintext whether the port also serves anonymous clients without TLS, which only HTTP can
+     */
+    public record Tls(Path certificate, Path key, @Nullable Path clientCa, @Nullable PrincipalRules principalRules, boolean servesPlaintext) {
         List<Path> files() {
             return Stream.concat(Stream.of(certificate, key), Stream.ofNullable(clientCa))
                     .toList();
@@ -71,6 +76,11 @@ public record ListenerSecuritySettings(
                 && (speaksKafka
                         ? saslMechanisms.stream().anyMatch(mechanism -> !mechanism.startsWith("SCRAM"))
                         : methods.stream().anyMatch(AuthenticationMethod::usesSasl));
+    }
+
+    /** Whether a client with neither TLS nor credentials is served. */
+    public boolean isOpen() {
+        return tls == null ? allowsAnonymous() : tls.servesPlaintext();
     }
 
     boolean wantsCertificate() {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.PrincipalRules;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.Reloadable;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -9,6 +10,7 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -24,12 +26,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListenerTls {
     private final boolean wantsClientCertificates;
+    private final boolean servesPlaintext;
+    private final @Nullable PrincipalRules principalRules;
     private final TlsFiles<TlsContexts> contexts;
 
     /** @throws IOException if a file is unusable */
     ListenerTls(String name, ListenerSecuritySettings settings, InstantSource clock) throws IOException {
         ListenerSecuritySettings.Tls files = Objects.requireNonNull(settings.tls());
         wantsClientCertificates = settings.wantsCertificate();
+        servesPlaintext = files.servesPlaintext();
+        principalRules = files.principalRules();
         contexts = new TlsFiles<>(
                 name,
                 new Reloadable<>(files.files(), () -> TlsContexts.load(files, settings)),
@@ -75,6 +81,18 @@ public final class ListenerTls {
         } catch (SSLPeerUnverifiedException e) {
             return List.of();
         }
+    }
+
+    /** Whether the port also serves anonymous clients without TLS. */
+    public boolean servesPlaintext() {
+        return servesPlaintext;
+    }
+
+    /** Returns the name of a certificate's user; empty if no rule matches its subject. */
+    Optional<String> userName(X509Certificate certificate) {
+        return principalRules == null
+                ? Optional.of(CommonName.of(certificate))
+                : principalRules.userName(certificate.getSubjectX500Principal().getName());
     }
 
     void validateClient(List<X509Certificate> chain) throws CertificateException {

@@ -41,6 +41,14 @@ public final class ListenerTransport {
                                 ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));
     }
 
+    /** Serves both TLS and plaintext, whichever a connection starts with. */
+    public static NettyServerBuilder withOptionalTls(
+            InetSocketAddress address, SslContext tls, ChannelFactory<? extends ServerChannel> listeners, int maxFramesPerRead) {
+        return NettyServerBuilder.forAddress(address, InsecureServerCredentials.create())
+                .channelFactory(prepending(() -> new OptionalTls(tls), listeners))
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));
+    }
+
     /** Puts a handler first in the pipeline of every connection that the listeners accept. */
     private static ChannelFactory<ServerChannel> prepending(
             Supplier<ChannelHandler> handlers, ChannelFactory<? extends ServerChannel> listeners) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.HandshakeErrors;
@@ -29,14 +30,21 @@ public final class PeerTls {
 
     private record Contexts(SslContext listener, SslContext channels, Instant expiry) {}
 
+    private final PeerTlsMode mode;
     private final InstantSource clock;
     private final AtomicLong nextRejectionLogMs = new AtomicLong();
     private final TlsFiles<Contexts> contexts;
 
     /** @throws IOException if a file is unusable, or the other brokers would reject this one */
     PeerTls(SecuritySettings.PeerFiles files, InstantSource clock) throws IOException {
+        this.mode = files.mode();
         this.clock = clock;
         contexts = new TlsFiles<>("peer", new Reloadable<>(files.files(), () -> load(files)), Contexts::expiry, clock);
+    }
+
+    /** Whether the peer listener also serves plaintext, and so anyone. */
+    public boolean acceptsPlaintext() {
+        return mode != PeerTlsMode.REQUIRE;
     }
 
     /** Accepts only brokers. */
@@ -44,9 +52,9 @@ public final class PeerTls {
         return new CurrentSslContext(() -> contexts.get().listener());
     }
 
-    /** Presents this broker's certificate, and accepts only that of a broker on the dialed host. */
+    /** With TLS, presents this broker's certificate, and accepts only that of a broker on the dialed host. */
     public ChannelSecurity channels() {
-        return new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
+        return mode == PeerTlsMode.ACCEPT ? ChannelSecurity.PLAINTEXT : new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
     }
 
     TlsFiles<?> files() {

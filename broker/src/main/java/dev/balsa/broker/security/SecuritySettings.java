@@ -1,20 +1,21 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.common.config.ConfigKey;
 import dev.balsa.broker.config.BrokerConfig;
-import dev.balsa.broker.config.TlsKeys;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.nio.file.Path;
-import java.util.Optional;
-import java.util.Set;
-import java.util.List;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.PeerTlsMode;
+import dev.balsa.broker.config.TlsKeys;
+import dev.balsa.common.config.ConfigKey;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The options for TLS and authentication of all listeners, checked against each other.
@@ -25,7 +26,7 @@ import java.util.Objects;
 public record SecuritySettings(
         Map<String, ListenerSecuritySettings> listeners, @Nullable PeerFiles peerTls, int reloadIntervalMs) {
     /** @param clientCas the CAs of all client listeners, whose certificates must not pass for a broker's */
-    public record PeerFiles(Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas) {
+    public record PeerFiles(Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas, PeerTlsMode mode) {
         List<Path> files() {
             return Stream.concat(Stream.of(certificate, key, ca), clientCas.stream())
                     .toList();
@@ -43,10 +44,15 @@ public record SecuritySettings(
                 .flatMap(name -> config.forListener(name).get(TlsKeys.CLIENT_CA).stream())
                 .distinct()
                 .toList();
+        CertificateNames.of(listeners.values()).checkSuperUsers(config.get(BrokerKeys.SUPER_USERS), problems);
         return new SecuritySettings(
                 Collections.unmodifiableMap(listeners),
                 peerTls(config, clientCas, problems),
                 config.get(TlsKeys.RELOAD_INTERVAL_MS));
+    }
+
+    public CertificateNames certificateNames() {
+        return CertificateNames.of(listeners.values());
     }
 
     /** @param name of one of this node's listeners */
@@ -60,6 +66,9 @@ public record SecuritySettings(
         requireWith(config, TlsKeys.PEER_KEY, List.of(TlsKeys.PEER_CERTIFICATE), problems);
         Optional<Path> certificate = config.get(TlsKeys.PEER_CERTIFICATE).or(() -> config.get(TlsKeys.CERTIFICATE));
         if (certificate.isEmpty()) {
+            if (config.isSet(TlsKeys.PEER_MODE)) {
+                problems.add("peer.ssl.mode is set, but there is no certificate; set peer.ssl.certificate.location, or remove it");
+            }
             requireWith(config, TlsKeys.PEER_CA, List.of(TlsKeys.PEER_CERTIFICATE), problems);
         }
         Optional<Path> key = config.get(TlsKeys.PEER_KEY).or(() -> config.get(TlsKeys.KEY));
@@ -68,7 +77,7 @@ public record SecuritySettings(
             return null;
         }
         return new PeerFiles(
-                certificate.get(), key.get(), ca.get(), Set.copyOf(config.get(TlsKeys.PEER_NAMES)), clientCas);
+                certificate.get(), key.get(), ca.get(), Set.copyOf(config.get(TlsKeys.PEER_NAMES)), clientCas, config.get(TlsKeys.PEER_MODE));
     }
 
     static void requireWith(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.PeerTlsMode;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -102,6 +103,10 @@ public final class WrongPortLog {
         }
         if (greeting.isTls() == expectsTls) {
             return false;
+        }
+        if (reached == Listener.PEER) {
+            log(new Mistake(expectsTls ? "A broker without TLS" : "A broker with TLS", reached, PeerTlsMode.REMEDY), from);
+            return true;
         }
         log(
                 expectsTls

@@ -3,8 +3,10 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.access.SecurityHealth;
 import dev.balsa.broker.api.admin.ActivityHistory;
 import dev.balsa.broker.api.admin.AdminApi;
+import dev.balsa.broker.api.admin.ClientsApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.ElectionApi;
@@ -41,11 +43,14 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.api.routing.TopicAutoCreator;
 import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.search.SearchApi;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.frontend.Relay;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.metric.Metric;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -62,6 +67,7 @@ record ApplicationLayer(
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
+            BrokerSecurity security,
             MetadataPublisher metadata,
             Replication replication,
             StateMachines machines,
@@ -85,6 +91,7 @@ record ApplicationLayer(
                 context.wallClock(),
                 threads::runUnlessStopped);
         metadata.listen(access);
+        monitorSecurity(context, security, access);
         var quotas = new Quotas(metadata, clock, threads::scheduleUnlessStopped);
         Interception interception = context.faults().interception(metadata, threads::runUnlessStopped);
         PeerConnections peers = control.peers;
@@ -237,7 +244,8 @@ record ApplicationLayer(
                 faults,
                 new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(
-                        controller, propagation, access, context.dependencies().ids(), threads.calls()),
+                        controller, propagation, access, settings.security().certificateNames(), context.dependencies().ids(), threads.calls()),
+                new ClientsApi(brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
                 access,
                 new Relay(peers.relay, memory),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
@@ -245,5 +253,17 @@ record ApplicationLayer(
         positions.serve(peers.handlers);
         api.relay().serve(peers.handlers, api);
         return new ApplicationLayer(api, memory, positions, activity, transactions, observer);
+    }
+
+    private static void monitorSecurity(BrokerContext context, BrokerSecurity security, AccessControl access) {
+        BrokerSettings settings = context.settings();
+        context.monitors().healthChecks.add(new SecurityHealth(settings.security(), access.settings()));
+        context.monitors().metrics.add(samples -> {
+            samples.add(Metric.ACL_DENIALS, (double) access.audit().denials());
+            for (ListenerConfig listener : settings.listeners()) {
+                int connections = security.listener(listener.name()).clients().connections();
+                samples.add(Metric.LISTENER_CONNECTIONS, connections, listener.name());
+            }
+        });
     }
 }

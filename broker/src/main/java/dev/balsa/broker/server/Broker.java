@@ -6,7 +6,6 @@ import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.broker.http.BrokerAccess;
@@ -94,7 +93,7 @@ public final class Broker implements AutoCloseable {
                             settings.config().get(BrokerKeys.METRICS_MAX_TOPICS),
                             topic -> image().topic(topic) != null);
             ApplicationLayer layer = ApplicationLayer.of(
-                    context,
+                    context, node.security(),
                     metadata,
                     replication,
                     machines,
@@ -110,7 +109,7 @@ public final class Broker implements AutoCloseable {
                     : new BrokerMonitoring(
                             context,
                             new BrokerAccess(
-                                    api, layer.memory(), node.security().listener(ListenerConfig.HTTP).authenticator(), listeners.local),
+                                    api, layer.memory(), node.security(), listeners.local),
                             metadata,
                             replication,
                             machines,

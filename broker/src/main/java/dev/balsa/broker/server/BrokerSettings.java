@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Enforcement;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
@@ -222,7 +223,7 @@ public final class BrokerSettings {
 
     AccessControl.Settings authorization() {
         return new AccessControl.Settings(
-                config.get(BrokerKeys.AUTHORIZATION_ENABLE), Set.copyOf(config.get(BrokerKeys.SUPER_USERS)));
+                Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS)));
     }
 
     boolean createsTopicsAutomatically() {

@@ -37,10 +37,9 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     @Override
     public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor)
             throws IOException {
-        PeerTls tls = security.peerTls();
         return PeerListeners.builder(
                         GrpcServers.address(endpoint),
-                        tls == null ? null : tls.listenerContext(),
+                        security.peerTls(),
                         security.wrongPorts(),
                         settings,
                         loops,

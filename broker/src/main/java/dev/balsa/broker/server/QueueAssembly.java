@@ -122,6 +122,7 @@ final class QueueAssembly {
         var delivery = new QueueApi(dependencies, core.access(), core.interception());
         var writer = new DeadLetterWriter(dependencies, core.control().memory, core.access());
         deadLetters = writer;
+        context.monitors().healthChecks.add(writer.healthCheck());
 
         var sessions = new ShareSessions(context.heap().account(HeapUse.SHARE_SESSIONS));
         context.monitors().limits.add(() -> List.of(sessions.usage()));

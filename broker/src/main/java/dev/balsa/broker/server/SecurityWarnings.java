@@ -3,8 +3,10 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.config.ListenerProtocol;
+import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.security.ListenerSecuritySettings;
+import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +42,9 @@ final class SecurityWarnings {
             warnings.add("NO TLS: passwords and records sent to " + address
                     + " can be read on the network; remove http.ssl.enable, or use a proxy that adds TLS");
         }
+        if (security.tls() != null && security.isOpen()) {
+            warnings.add("NO TLS: " + address + " also serves plaintext, as User:ANONYMOUS; remove http.plaintext.enable");
+        }
         if (!security.allowsAnonymous() || address.isLoopback()) {
             return;
         }
@@ -63,11 +68,16 @@ final class SecurityWarnings {
                 && !settings.peerListener().isLoopback()) {
             open(settings.peerListener());
         }
+        SecuritySettings.PeerFiles peers = settings.security().peerTls();
+        if (peers != null && peers.mode() != PeerTlsMode.REQUIRE) {
+            warnings.add("NO TLS: anyone who can reach " + settings.peerListener()
+                    + " can act as a broker, and so as any principal, until peer.ssl.mode is require");
+        }
         if (!hasAcls
                 && !settings.security().listeners().values().stream()
                         .allMatch(ListenerSecuritySettings::allowsAnonymous)) {
             warnings.add("NO AUTHORIZATION: every client that logs in can read, write and delete everything; set"
-                    + " authorization.enable=true");
+                    + " authorization.enable=true, without authorization.log.only");
         }
         if (settings.isFaultInjectionEnabled()) {
             warnings.add("FAULT INJECTION IS ON: anyone who can reach "

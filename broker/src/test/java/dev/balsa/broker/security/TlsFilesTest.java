@@ -10,6 +10,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.security.CertificateAuthority.Issued;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.common.tls.Pem;
@@ -117,7 +118,7 @@ class TlsFilesTest {
 
     private TlsFiles<?> load(Issued files, Path clientCa, Set<String> names) throws IOException {
         var peer = new SecuritySettings.PeerFiles(
-                files.certificate(), files.key(), ca.certificateFile(), names, List.of(clientCa));
+                files.certificate(), files.key(), ca.certificateFile(), names, List.of(clientCa), PeerTlsMode.REQUIRE);
         return new PeerTls(peer, InstantSource.system()).files();
     }
 }

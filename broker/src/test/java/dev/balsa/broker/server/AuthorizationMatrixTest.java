@@ -30,11 +30,9 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +40,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -60,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AuthorizationMatrixTest {
-    private static final String WITHOUT_RIGHTS = "without-rights";
+    static final String WITHOUT_RIGHTS = "without-rights";
 
     private record Right(Operation operation, ResourceType type, String name) {
         AclBinding grantedTo(String user) {
@@ -179,6 +178,7 @@ class AuthorizationMatrixTest {
             rule("DescribeReplication", "topic: 'orders'", topic(DESCRIBE)),
             rule("GetCluster", "", cluster(DESCRIBE)),
             rule("GetActivity", "", cluster(DESCRIBE)),
+            rule("ListClients", "", cluster(DESCRIBE)),
             rule("ListElections", "", cluster(DESCRIBE)),
             rule("ListReplicas", "", cluster(DESCRIBE)),
             rule("ListDataDirectories", "", cluster(DESCRIBE)),
@@ -261,7 +261,12 @@ class AuthorizationMatrixTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
-        cluster = new AuthorizedCluster(directory);
+        prepare(new AuthorizedCluster(directory));
+    }
+
+    /** Creates the resources that the rules name. */
+    void prepare(AuthorizedCluster started) {
+        cluster = started;
         cluster.admin().createTopic(new NewTopic("orders", 1, 0));
         cluster.addUser(WITHOUT_RIGHTS, List.of());
         eventually(() -> assertEquals(
@@ -327,19 +332,28 @@ class AuthorizationMatrixTest {
                 }));
     }
 
-    /** The brokers take turns, since forwarding does not depend on the transport. */
     @TestFactory
     Stream<DynamicTest> everyCallObeysItsRuleOverHttp() throws Exception {
+        return checkOver(cluster::callOverHttp, method -> method.getType().clientSendsOneMessage());
+    }
+
+    /** Sends one request with the rights of a user. */
+    interface Transport {
+        RecordedCall<?, ?> call(int broker, String user, MethodDescriptor<?, ?> method, String request);
+    }
+
+    /** The brokers take turns, since forwarding does not depend on the transport. */
+    Stream<DynamicTest> checkOver(Transport transport, Predicate<MethodDescriptor<?, ?>> isServed) throws Exception {
         Map<String, MethodDescriptor<?, ?>> methods = methods();
         return RULES.stream()
-                .filter(rule -> methods.get(rule.method()).getType().clientSendsOneMessage())
+                .filter(rule -> isServed.test(methods.get(rule.method())))
                 .map(rule -> DynamicTest.dynamicTest(rule.method() + " " + rule.rights(), () -> {
                     int broker = rule.kind() == Kind.AT_LEADER
                             ? cluster.leader("orders")
                             : BROKERS.get(RULES.indexOf(rule) % BROKERS.size());
                     check(
                             rule,
-                            user -> cluster.callOverHttp(broker, user, methods.get(rule.method()), rule.request()),
+                            user -> transport.call(broker, user, methods.get(rule.method()), rule.request()),
                             broker);
                 }));
     }
@@ -369,11 +383,7 @@ class AuthorizationMatrixTest {
 
     @Test
     void aClientCannotClaimAPrincipalAsAForwardingBrokerDoes() {
-        Metadata forged = new Metadata();
-        forged.put(
-                Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER),
-                "User:admin".getBytes(StandardCharsets.UTF_8));
-        var call = cluster.open(1, ANONYMOUS, SecurityServiceGrpc.getGetPrincipalMethod(), forged);
+        var call = cluster.open(1, ANONYMOUS, SecurityServiceGrpc.getGetPrincipalMethod(), AuthorizedCluster.forwardedForAdmin());
         call.send("");
         call.halfClose();
         assertEquals("User:ANONYMOUS", call.response().getPrincipal());

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.awaitility.Awaitility;
@@ -51,6 +52,11 @@ final class AuthorizedCluster implements AutoCloseable {
     }
 
     AuthorizedCluster(Path directory, Consumer<LocalBrokers> configure) throws Exception {
+        this(directory, configure, _ -> Map.of());
+    }
+
+    /** @param own the options that differ between the brokers */
+    AuthorizedCluster(Path directory, Consumer<LocalBrokers> configure, IntFunction<Map<String, String>> own) throws Exception {
         CertificateAuthority authority = CertificateAuthority.openOrCreate(directory.resolve("certificates"));
         CertificateAuthority.Issued broker =
                 authority.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(365)));
@@ -69,6 +75,7 @@ final class AuthorizedCluster implements AutoCloseable {
                 .option("transaction.state.log.num.partitions", "3");
         configure.accept(brokers);
         for (int id : BROKERS) {
+            own.apply(id).forEach(brokers::option);
             brokers.option("http.listener", "127.0.0.1:" + brokers.frontEndPort(id))
                     .start(id);
         }
@@ -173,7 +180,18 @@ final class AuthorizedCluster implements AutoCloseable {
         return call;
     }
 
-    private static void logIn(String user, Metadata headers) {
+    /** The headers with which a broker forwards a request of the administrator. */
+    static Metadata forwardedForAdmin() {
+        Metadata headers = new Metadata();
+        headers.put(
+                Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER),
+                ("User:" + ADMIN).getBytes(StandardCharsets.UTF_8));
+        headers.put(Metadata.Key.of("balsa-credential-id", Metadata.ASCII_STRING_MARSHALLER), "0");
+        headers.put(Metadata.Key.of("balsa-expires-at-ms", Metadata.ASCII_STRING_MARSHALLER), Long.toString(Long.MAX_VALUE));
+        return headers;
+    }
+
+    static void logIn(String user, Metadata headers) {
         if (!user.equals(ANONYMOUS)) {
             byte[] credentials = (user + ":" + password(user)).getBytes(StandardCharsets.UTF_8);
             headers.put(

@@ -25,7 +25,7 @@ enum Effect {
                     DescribeTransaction DescribeProducers DescribeQueue ListQueues DescribeReplication GetCluster
                     GetActivity ListElections ListReplicas ListDataDirectories GetFeatures GetMembership ListFaults
                     ListUsers ListAcls CheckStop ListBackups GetBackupStatus SetQuota DescribeConfigs
-                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal"""),
+                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients"""),
             DIRECT.of("""
                     ProduceStream Fetch Subscribe SearchRecords Receive CreateTopic DeleteTopic AddPartitions
                     DeleteRecords CommitOffsets DeleteOffsets WriteTransaction CreateQueue ResetQueue"""),

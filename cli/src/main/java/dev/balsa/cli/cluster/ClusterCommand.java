@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             DisksCommand.class,
             LimitsCommand.class,
             ElectionsCommand.class,
+            ClientsCommand.class,
             RebalanceCommand.class,
             FeaturesCommand.class,
             RecoverCommand.class

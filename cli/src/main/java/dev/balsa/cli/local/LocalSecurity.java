@@ -59,7 +59,8 @@ public final class LocalSecurity {
         options.put("peer.ssl.allowed.names", BROKER_NAME);
         options.put("authentication.methods", "certificate,password");
         options.put("authorization.enable", "true");
-        options.put("super.users", "User:admin");
+        // The second name applies with ssl.principal.mapping.rules=DEFAULT.
+        options.put("super.users", "User:admin;User:CN=admin");
         return options;
     }
 

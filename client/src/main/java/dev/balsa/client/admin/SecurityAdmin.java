@@ -13,6 +13,8 @@ import dev.balsa.proto.v1.GetPrincipalRequest;
 import dev.balsa.proto.v1.GetPrincipalResponse;
 import dev.balsa.proto.v1.ListAclsRequest;
 import dev.balsa.proto.v1.ListAclsResponse;
+import dev.balsa.proto.v1.ListClientsRequest;
+import dev.balsa.proto.v1.ListClientsResponse;
 import dev.balsa.proto.v1.ListQuotasRequest;
 import dev.balsa.proto.v1.ListUsersRequest;
 import dev.balsa.proto.v1.QuotaEntry;
@@ -47,6 +49,27 @@ public final class SecurityAdmin {
         GetPrincipalResponse response =
                 calls.call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance());
         return new PrincipalDescription(response.getPrincipal(), response.getRestricted());
+    }
+
+    /**
+     * Lists the clients that are or were connected to any broker. Needs DESCRIBE.
+     *
+     * @param listener the name of a listener, or empty for all
+     */
+    public ClientListing listClients(String listener) {
+        ListClientsResponse response = calls.call(
+                SecurityServiceGrpc.getListClientsMethod(),
+                ListClientsRequest.newBuilder().setListener(listener).build());
+        List<ClientListing.Client> clients = response.getClientsList().stream()
+                .map(client -> new ClientListing.Client(
+                        client.getListener(),
+                        client.getHost(),
+                        client.getPrincipal(),
+                        client.getClientId(),
+                        client.getConnections(),
+                        client.getIdleMs()))
+                .toList();
+        return new ClientListing(clients, response.getTruncated(), List.copyOf(response.getMissingBrokersList()));
     }
 
     /**

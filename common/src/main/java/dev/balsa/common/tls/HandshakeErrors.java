@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells TLS failures that a retry cannot fix from lost connections, which gRPC reports with the same status. */
 public final class HandshakeErrors {
+    /** The description of a handshake with a plaintext port. */
+    public static final String NO_TLS = "the broker does not use TLS on this port";
+
     private static final int MAX_DEPTH = 12;
 
     /** The alerts of RFC 8446 that stem from configuration. Others report a shutdown, overload or corruption. */
@@ -26,7 +29,7 @@ public final class HandshakeErrors {
     /** Describes the failure from the connecting side; null if it is not a permanent TLS failure. */
     public static @Nullable String describe(@Nullable Throwable error) {
         if (find(error, NotSslRecordException.class) != null) {
-            return "the broker does not use TLS on this port";
+            return NO_TLS;
         }
         CertificateException rejected = find(error, CertificateException.class);
         if (rejected != null) {

@@ -182,7 +182,7 @@ final class LargestRequests {
     }
 
     private void addSecurity() {
-        addEmpty("SecurityService", "GetPrincipal", "ListUsers", "ListAcls", "ListQuotas", "ListClientQuotas");
+        addEmpty("SecurityService", "GetPrincipal", "ListUsers", "ListAcls", "ListQuotas", "ListClientQuotas", "ListClients");
         add("SecurityService/SetUser", "name:'user' password:'" + NAME + "'");
         add("SecurityService/DeleteUser", "name:'absent'");
         add("SecurityService/AlterUserCredential", "name:'absent' mechanism:'SCRAM-SHA-256' remove:true");

@@ -31,11 +31,18 @@ final class RunbookSite implements AutoCloseable {
 
     private final List<Process> shells = new ArrayList<>();
 
-    /** @param timeout for each script */
-    RunbookSite(Path directory, Duration timeout) throws IOException {
+    /**
+     * @param timeout for each script
+     * @param guides further pages, relative to the project
+     */
+    RunbookSite(Path directory, Duration timeout, String... guides) throws IOException {
         this.directory = directory;
         this.timeout = timeout;
-        Matcher page = HEADING_OR_BLOCK.matcher(Files.readString(PROJECT.resolve("docs/operations.md")));
+        StringBuilder text = new StringBuilder(Files.readString(PROJECT.resolve("docs/operations.md")));
+        for (String guide : guides) {
+            text.append(Files.readString(PROJECT.resolve(guide)));
+        }
+        Matcher page = HEADING_OR_BLOCK.matcher(text);
         String heading = "";
         while (page.find()) {
             if (page.group(1) != null) {

@@ -3,6 +3,7 @@ package dev.balsa.kafka.network;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.security.ListenerClients;
 import dev.balsa.common.net.TransferProgress;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.ConnectionLogin;
@@ -48,6 +49,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final ApiTable apis;
     private final ConnectionContext context;
     private final ConnectionLogin login;
+    private final ListenerClients.Connection client;
     private final long openedNanos = System.nanoTime();
     private final FrameReader frames;
     private final int maxFrameBytes;
@@ -70,6 +72,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         context = new ConnectionContext(
                 channel, loop, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
+        client = dependencies.security().clients().open(context.clientHost());
+        var _ = channel.closeFuture().addListener(_ -> client.close());
         frames = new FrameReader(() -> withPrincipal(new MemoryAccount(dependencies.memory(), shares)), login);
         maxFrameBytes = dependencies.memory().maxBatchBytes() + ENVELOPE_BYTES;
     }
@@ -249,6 +253,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (!ConnectionLogin.isPublic(next.key().id)) {
                 // Again, since the login may have been revoked while the request waited.
                 login.require();
+                client.onRequest(login.principal(), next.clientId());
             }
             waiting = null;
             if (next.key() == ApiKeys.PRODUCE) {

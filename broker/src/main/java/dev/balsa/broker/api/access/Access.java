@@ -17,26 +17,39 @@ import org.jspecify.annotations.Nullable;
 public final class Access {
     private final RequestContext context;
     private final SecurityImage security;
-    private final boolean isRestricted;
+    private final Enforcement enforcement;
     private final boolean isAudited;
     private final AuditLog audit;
 
-    Access(RequestContext context, SecurityImage security, boolean isRestricted, boolean isAudited, AuditLog audit) {
+    Access(RequestContext context, SecurityImage security, Enforcement enforcement, boolean isAudited, AuditLog audit) {
         this.isAudited = isAudited;
         this.context = context;
         this.security = security;
-        this.isRestricted = isRestricted;
+        this.enforcement = enforcement;
         this.audit = audit;
     }
 
-    /** False for a super user, and if authorization is disabled. */
+    /** False for a super user, and if authorization is disabled or only logs. */
     public boolean isRestricted() {
-        return isRestricted;
+        return enforcement == Enforcement.ON;
     }
 
     /** For filtering a listing: a denial is not audited. */
     public boolean allows(AclOperation operation, Resource resource) {
-        return !isRestricted || security.allows(context.principal().name(), context.clientHost(), operation, resource);
+        return !isRestricted() || isGranted(operation, resource);
+    }
+
+    /** Like {@link #allows}, but a broker that only logs gives the result that it would enforce. */
+    public boolean isGranted(AclOperation operation, Resource resource) {
+        return enforcement == Enforcement.OFF
+                || security.allows(context.principal().name(), context.clientHost(), operation, resource);
+    }
+
+    /** On a broker that only logs, audits the operation if the ACLs would deny it. */
+    public void logIfNotGranted(AclOperation operation, Resource resource) {
+        if (enforcement == Enforcement.LOG_ONLY && !isGranted(operation, resource)) {
+            audit.wouldDeny(client(), operation, resource);
+        }
     }
 
     /**
@@ -44,6 +57,7 @@ public final class Access {
      * the resource exists.
      */
     public @Nullable Failure denial(AclOperation operation, Resource resource) {
+        logIfNotGranted(operation, resource);
         return allows(operation, resource) ? null : deny(operation, resource, subject(resource));
     }
 
@@ -55,6 +69,7 @@ public final class Access {
      */
     @Nullable
     public Failure denialOfUnnamed(AclOperation operation, Resource resource, String alias) {
+        logIfNotGranted(operation, resource);
         if (allows(operation, resource)) {
             return null;
         }
@@ -101,7 +116,7 @@ public final class Access {
      * Returns the resource whose CREATE right decides about a new topic: the right on the cluster covers all topics.
      */
     public Resource creationResource(String topic) {
-        return allows(AclOperation.CREATE, Resource.topic(topic)) || !allows(AclOperation.CREATE, Resource.CLUSTER)
+        return isGranted(AclOperation.CREATE, Resource.topic(topic)) || !isGranted(AclOperation.CREATE, Resource.CLUSTER)
                 ? Resource.topic(topic)
                 : Resource.CLUSTER;
     }
@@ -111,19 +126,19 @@ public final class Access {
     }
 
     public boolean mayDescribeSomeTopic() {
-        return !isRestricted
+        return enforcement == Enforcement.OFF
                 || security.hasAllowOnAny(
                         context.principal().name(), context.clientHost(), AclOperation.DESCRIBE, ResourceType.TOPIC);
     }
 
-    /** Whether a metadata change can take these rights away. */
+    /** Whether a metadata change can take these rights away, or could if the broker did not only log. */
     public boolean isRevocable() {
-        return isRestricted || context.principal().credentialId() != 0;
+        return enforcement != Enforcement.OFF || context.principal().credentialId() != 0;
     }
 
     /** The same principal's rights under other ACLs. */
     public Access asOf(SecurityImage other) {
-        return new Access(context, other, isRestricted, isAudited, audit);
+        return new Access(context, other, enforcement, isAudited, audit);
     }
 
     public RequestContext context() {

@@ -44,12 +44,14 @@ public final class AccessControl implements MetadataListener {
      */
     private static final long MAX_CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /**
-     * @param isEnabled if false, every principal may do everything
-     * @param superUsers principals that no ACL restricts
-     */
-    public record Settings(boolean isEnabled, Set<String> superUsers) {
-        public static final Settings DISABLED = new Settings(false, Set.of());
+    /** @param superUsers principals that no ACL restricts */
+    public record Settings(Enforcement enforcement, Set<String> superUsers) {
+        public static final Settings DISABLED = new Settings(Enforcement.OFF, Set.of());
+
+        /** If false, every principal may do everything. */
+        public boolean isEnabled() {
+            return enforcement == Enforcement.ON;
+        }
     }
 
     private final Settings settings;
@@ -98,6 +100,10 @@ public final class AccessControl implements MetadataListener {
         return isLoaded;
     }
 
+    public Settings settings() {
+        return settings;
+    }
+
     public AuditLog audit() {
         return audit;
     }
@@ -111,14 +117,21 @@ public final class AccessControl implements MetadataListener {
      */
     public Access of(RequestContext context) throws FailureException {
         Principal principal = context.principal();
-        boolean isRestricted = settings.isEnabled() && !settings.superUsers().contains(principal.name());
-        SecurityImage security = isRestricted || principal.credentialId() != 0 ? loaded() : current();
+        Enforcement enforcement = enforcement(principal);
+        SecurityImage security = enforcement == Enforcement.ON || principal.credentialId() != 0 ? loaded() : current();
         requireCurrent(security, principal);
         // The client's own listener ends its requests when the token expires, but by a clock that may be behind.
         if (context.listener().equals(RequestContext.PEER_LISTENER)) {
             requireUnexpired(principal, wallClock);
         }
-        return new Access(context, security, isRestricted, settings.isEnabled(), audit);
+        return new Access(context, security, enforcement, settings.enforcement() != Enforcement.OFF, audit);
+    }
+
+    private Enforcement enforcement(Principal principal) {
+        // Logging must neither fail a request nor judge it by the outdated ACLs of a broker that is catching up.
+        boolean isExempt = settings.superUsers().contains(principal.name())
+                || (settings.enforcement() == Enforcement.LOG_ONLY && !isLoaded());
+        return isExempt ? Enforcement.OFF : settings.enforcement();
     }
 
     /**

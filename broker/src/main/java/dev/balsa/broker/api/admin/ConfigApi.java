@@ -177,7 +177,7 @@ public final class ConfigApi {
         }
         // Short locks and a low delivery limit would send all records to where the caller can read them.
         String current = ShareOptions.get(image, group, GroupOptions.DEAD_LETTER_TOPIC);
-        if (!current.isEmpty() && access.allows(AclOperation.READ, Resource.topic(current))) {
+        if (!current.isEmpty() && access.isGranted(AclOperation.READ, Resource.topic(current))) {
             requireSources(access, image, group, current);
         }
     }

@@ -9,6 +9,7 @@ import dev.balsa.broker.controller.SecurityRequest;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.security.CertificateNames;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
@@ -42,6 +43,7 @@ import dev.balsa.proto.v1.SetUserResponse;
 import dev.balsa.proto.v1.UserListing;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +61,7 @@ public final class SecurityApi {
     private final ControllerRouter controller;
     private final MetadataPropagation propagation;
     private final AccessControl accessControl;
+    private final CertificateNames certificateNames;
     private final Supplier<UUID> salts;
     private final Executor executor;
 
@@ -70,11 +73,13 @@ public final class SecurityApi {
             ControllerRouter controller,
             MetadataPropagation propagation,
             AccessControl accessControl,
+            CertificateNames certificateNames,
             Supplier<UUID> salts,
             Executor executor) {
         this.controller = controller;
         this.propagation = propagation;
         this.accessControl = accessControl;
+        this.certificateNames = certificateNames;
         this.salts = salts;
         this.executor = executor;
     }
@@ -281,6 +286,7 @@ public final class SecurityApi {
             RequestContext context, String action, AclOperation operation, SecurityRequest request) {
         return accessControl.serve(context, access -> {
             access.requireAndAudit(action, operation, Resource.CLUSTER);
+            checkPrincipals(request, access.security());
             // A principal must not restore its own rights with a command that is queued behind their removal.
             var command = new ControllerCommand.Conditional(
                     image -> access.asOf(image.security()).require(operation, Resource.CLUSTER),
@@ -295,6 +301,16 @@ public final class SecurityApi {
                             },
                             executor);
         });
+    }
+
+    private void checkPrincipals(SecurityRequest request, SecurityImage security) throws FailureException {
+        Optional<String> mismatch = certificateNames.findMismatch(
+                request instanceof SecurityRequest.CreateAcls create ? create.acls() : List.of(),
+                request instanceof SecurityRequest.AlterQuota alter ? List.of(alter.set()) : List.of(),
+                security);
+        if (mismatch.isPresent()) {
+            throw FailureException.invalid(mismatch.get());
+        }
     }
 
     private static List<Acl> acls(List<SecurityEntry> entries) {

@@ -111,7 +111,9 @@ final class FetchSession {
     }
 
     static void authorize(Access access, PartitionId partition) throws FailureException {
-        if (!access.allows(AclOperation.READ, Resource.topic(partition.topic()))) {
+        Resource topic = Resource.topic(partition.topic());
+        access.logIfNotGranted(AclOperation.READ, topic);
+        if (!access.allows(AclOperation.READ, topic)) {
             throw notFound("the fetch session has a topic that its principal may not read");
         }
     }

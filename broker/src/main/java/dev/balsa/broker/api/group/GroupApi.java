@@ -210,7 +210,13 @@ public final class GroupApi {
     /** The member may be another principal's, so a denial must not name its topics. */
     private static void requireStoredSubscription(Access access, String group, Member member) throws FailureException {
         access.require(AclOperation.READ, Resource.group(group));
-        for (String topic : member.profile().subscription().topics()) {
+        Subscription stored = member.profile().subscription();
+        if (access.isRestricted() && !stored.pattern().isEmpty() && stored.viewer() == null) {
+            throw new FailureException(
+                    ErrorReason.FENCED_MEMBER_EPOCH,
+                    "the member subscribed to its pattern before ACLs applied to it; join the group again");
+        }
+        for (String topic : stored.topics()) {
             Failure denial = access.denialOfUnnamed(
                     AclOperation.DESCRIBE, Resource.topic(topic), "a topic of the member's subscription");
             if (denial != null) {

@@ -8,6 +8,7 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.common.error.ErrorReason;
 import java.util.Collection;
 import java.util.List;
@@ -61,6 +62,7 @@ public final class TopicAutoCreator implements TopicAutoCreation {
         } catch (FailureException e) {
             return CompletableFuture.completedFuture(Optional.of(e.failure()));
         }
+        client.logIfNotGranted(AclOperation.CREATE, client.creationResource(name));
         if (inFlight.size() >= MAX_IN_FLIGHT) {
             return CompletableFuture.completedFuture(
                     Optional.of(Failures.throttled("this broker is creating too many topics; try again shortly")));

@@ -87,7 +87,7 @@ public final class ProducersApi {
     public CompletableFuture<AbortOpenTransactionResponse> abort(
             RequestContext context, AbortOpenTransactionRequest request) {
         return accessControl.serve(context, access -> {
-            AclOperation operation = access.allows(AclOperation.CLUSTER_ACTION, Resource.CLUSTER)
+            AclOperation operation = access.isGranted(AclOperation.CLUSTER_ACTION, Resource.CLUSTER)
                     ? AclOperation.CLUSTER_ACTION
                     : AclOperation.ALTER;
             access.requireAndAudit("AbortOpenTransaction", operation, Resource.CLUSTER);

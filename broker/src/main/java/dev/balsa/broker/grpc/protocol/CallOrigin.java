@@ -98,7 +98,8 @@ public record CallOrigin(String host, String listener, String clientId) {
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
-    private static String clientId(Metadata headers) {
+    /** Returns the name that the sender of a call gives itself; empty if there is none. */
+    public static String clientId(Metadata headers) {
         byte[] id = headers.get(GrpcChannels.CLIENT_ID);
         return id == null ? "" : shortened(new String(id, StandardCharsets.UTF_8));
     }

@@ -3,7 +3,6 @@ package dev.balsa.broker.peer.transport;
 import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.RaftGroupId;
@@ -309,8 +308,9 @@ final class OutboundConnection implements PeerStream.Listener {
     private void onFailure(Status status) {
         DisconnectReason cause = DisconnectReason.of(status);
         String description = Objects.requireNonNullElse(
-                HandshakeErrors.describe(status.getCause()), status.getCode() + ": " + status.getDescription());
-        if (cause == DisconnectReason.REJECTED && !description.equals(lastRejection)) {
+                PeerTlsErrors.describe(status), status.getCode() + ": " + status.getDescription());
+        boolean needsOperator = cause == DisconnectReason.REJECTED || PeerTlsErrors.describe(status) != null;
+        if (needsOperator && !description.equals(lastRejection)) {
             lastRejection = description;
             LOG.log(Level.WARNING, () -> "broker " + peerId + " at " + address + " cannot be a peer: " + description);
         }

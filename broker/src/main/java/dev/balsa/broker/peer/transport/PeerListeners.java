@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.security.ListenerTransport;
+import dev.balsa.broker.security.PeerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.TcpKeepalive;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
@@ -14,8 +15,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ReflectiveChannelFactory;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -43,17 +45,21 @@ public final class PeerListeners {
      */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
-            @Nullable SslContext tls,
+            @Nullable PeerTls tls,
             WrongPortLog wrongPorts,
             TransportSettings settings,
             EventLoops loops,
             Executor executor) {
-        NettyServerBuilder builder = ListenerTransport.builder(
+        ChannelFactory<? extends ServerChannel> listeners = new ReflectiveChannelFactory<>(loops.serverType());
+        NettyServerBuilder builder = tls != null && tls.acceptsPlaintext()
+                ? ListenerTransport.withOptionalTls(address, tls.listenerContext(), listeners, MAX_FRAMES_PER_READ)
+                : ListenerTransport.builder(
                         address,
-                        tls,
-                        new ReflectiveChannelFactory<>(loops.serverType()),
+                        tls == null ? null : tls.listenerContext(),
+                        listeners,
                         () -> wrongPorts.handler(WrongPortLog.Listener.PEER, tls != null),
-                        MAX_FRAMES_PER_READ)
+                        MAX_FRAMES_PER_READ);
+        builder
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.

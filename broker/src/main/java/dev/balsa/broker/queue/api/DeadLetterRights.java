@@ -30,17 +30,32 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
             throw Failures.noLeader("the group's dead-letter topic is being changed")
                     .toException();
         }
-        DeadLetterOwner owner = DeadLetterOwner.of(image, origin.group())
-                .orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
+        return check(image, origin.group(), origin.topic(), target, DeadLetterRights::allowsWrite);
+    }
+
+    /** Decides one right of a principal. */
+    interface Rule {
+        boolean allows(Access access, AclOperation operation, Resource resource);
+    }
+
+    private static boolean allowsWrite(Access access, AclOperation operation, Resource resource) {
+        access.logIfNotGranted(operation, resource);
+        return access.allows(operation, resource);
+    }
+
+    /** Returns the owner, if the rule lets the group's dead letters go from the source to the target. */
+    RequestContext check(MetadataImage image, String group, String source, String target, Rule rule)
+            throws FailureException {
+        DeadLetterOwner owner =
+                DeadLetterOwner.of(image, group).orElseGet(() -> new DeadLetterOwner(Principal.ANONYMOUS.name(), ""));
         RequestContext context = contextOf(owner);
         Access access = accessControl.of(context);
-        require(access, AclOperation.READ, origin.topic());
-        require(access, AclOperation.WRITE, target);
+        require(access, AclOperation.READ, source, rule);
+        require(access, AclOperation.WRITE, target, rule);
         for (String option : QueueKeys.FAILURE_OPTIONS) {
-            DeadLetterOwner author =
-                    DeadLetterOwner.of(image, origin.group(), option).orElse(owner);
+            DeadLetterOwner author = DeadLetterOwner.of(image, group, option).orElse(owner);
             if (!author.equals(owner)) {
-                requireNoLeak(author, option, origin.topic(), target);
+                requireNoLeak(author, option, source, target, rule);
             }
         }
         return context;
@@ -51,11 +66,11 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     }
 
     /** Short locks or a low delivery limit can send all records to where their author can read them. */
-    private void requireNoLeak(DeadLetterOwner author, String option, String source, String target)
+    private void requireNoLeak(DeadLetterOwner author, String option, String source, String target, Rule rule)
             throws FailureException {
         Access access = accessControl.of(contextOf(author));
         Resource resource = Resource.topic(source);
-        if (access.allows(AclOperation.READ, Resource.topic(target)) && !access.allows(AclOperation.READ, resource)) {
+        if (access.isGranted(AclOperation.READ, Resource.topic(target)) && !rule.allows(access, AclOperation.READ, resource)) {
             throw new FailureException(
                     resource.type().denial(),
                     "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
@@ -67,9 +82,9 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     }
 
     /** Health reports a denial. The audit log does not, because the retries would crowd out those of clients. */
-    private static void require(Access access, AclOperation operation, String topic) throws FailureException {
+    private static void require(Access access, AclOperation operation, String topic, Rule rule) throws FailureException {
         Resource resource = Resource.topic(topic);
-        if (!access.allows(operation, resource)) {
+        if (!rule.allows(access, operation, resource)) {
             throw new FailureException(
                     resource.type().denial(),
                     "principal "

@@ -7,6 +7,7 @@ import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.cluster.health.HealthCheck;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
@@ -84,6 +85,10 @@ public final class DeadLetterWriter implements DeadLetterSink {
         share = account.produceShare();
         executor = shared.encoding().forConnectionOf(account);
         validator = new BatchValidator(shared.wallClock()::millis);
+    }
+
+    public HealthCheck healthCheck() {
+        return new DeadLetterHealth(rights);
     }
 
     @Override

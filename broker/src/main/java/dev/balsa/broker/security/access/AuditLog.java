@@ -1,8 +1,12 @@
 package dev.balsa.broker.security.access;
 
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
@@ -17,12 +21,19 @@ public final class AuditLog {
     private static final int MAX_FAILURES_PER_WINDOW = 100;
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_VALUE_CHARS = 1_024;
+    private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final int MAX_REMEMBERED = 2_048;
 
     /** The sender of a request. */
     public record Client(String principal, String host, String listener) {}
 
     private final Consumer<String> out;
     private final MonotonicClock clock;
+    private final LongAdder denials = new LongAdder();
+
+    /** When each recent would-deny event was written, oldest first. The key is a digest, since names can be long. */
+    private final LinkedHashMap<UUID, Long> writtenNanos = new LinkedHashMap<>();
+
     private long windowStartNanos;
     private int failuresInWindow;
     private long suppressed;
@@ -45,9 +56,32 @@ public final class AuditLog {
     }
 
     public void denied(Client client, AclOperation operation, Resource resource) {
-        failure(event("denied", client)
-                .append(field("operation", operation.name()))
-                .append(fields(resource)));
+        denials.increment();
+        failure(denial("denied", client, operation, resource));
+    }
+
+    /** Records an operation that was served although no ACL allows it. The same one is written once a minute. */
+    public void wouldDeny(Client client, AclOperation operation, Resource resource) {
+        denials.increment();
+        StringBuilder event = denial("would-deny", client, operation, resource);
+        UUID key = UUID.nameUUIDFromBytes(event.toString().getBytes(StandardCharsets.US_ASCII));
+        synchronized (this) {
+            long now = clock.nanos();
+            Long last = writtenNanos.get(key);
+            if ((last != null && now - last < REPEAT_NANOS) || !admit(event)) {
+                return;
+            }
+            writtenNanos.putLast(key, now);
+            if (writtenNanos.size() > MAX_REMEMBERED) {
+                writtenNanos.pollFirstEntry();
+            }
+        }
+        out.accept(event.append('}').toString());
+    }
+
+    /** The number of operations that were or would have been denied, including those that were not written. */
+    public long denials() {
+        return denials.sum();
     }
 
     /** Records an administrative request that passed authorization. It may still fail. */
@@ -61,23 +95,32 @@ public final class AuditLog {
     }
 
     private void failure(StringBuilder event) {
-        synchronized (this) {
-            long now = clock.nanos();
-            if (now - windowStartNanos >= WINDOW_NANOS) {
-                windowStartNanos = now;
-                failuresInWindow = 0;
-            }
-            if (failuresInWindow == MAX_FAILURES_PER_WINDOW) {
-                suppressed++;
-                return;
-            }
-            failuresInWindow++;
-            if (suppressed > 0) {
-                event.append(",\"suppressed\":").append(suppressed);
-                suppressed = 0;
-            }
+        if (admit(event)) {
+            out.accept(event.append('}').toString());
         }
-        out.accept(event.append('}').toString());
+    }
+
+    /** Applies the rate limit, and adds to an admitted event the number of those before it that were not. */
+    private synchronized boolean admit(StringBuilder event) {
+        long now = clock.nanos();
+        if (now - windowStartNanos >= WINDOW_NANOS) {
+            windowStartNanos = now;
+            failuresInWindow = 0;
+        }
+        if (failuresInWindow == MAX_FAILURES_PER_WINDOW) {
+            suppressed++;
+            return false;
+        }
+        failuresInWindow++;
+        if (suppressed > 0) {
+            event.append(",\"suppressed\":").append(suppressed);
+            suppressed = 0;
+        }
+        return true;
+    }
+
+    private static StringBuilder denial(String name, Client client, AclOperation operation, Resource resource) {
+        return event(name, client).append(field("operation", operation.name())).append(fields(resource));
     }
 
     private static StringBuilder event(String name, Client client) {

@@ -38,7 +38,7 @@ class AccessWatchTest {
     private boolean isCaughtUp = true;
     private long nanos;
     private final AccessControl control = new AccessControl(
-            new AccessControl.Settings(true, Set.of()),
+            new AccessControl.Settings(Enforcement.ON, Set.of()),
             metadata,
             () -> isCaughtUp,
             new AuditLog(_ -> {}, () -> 0),

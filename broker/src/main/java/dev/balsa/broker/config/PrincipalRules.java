@@ -1,0 +1,106 @@
+package dev.balsa.broker.config;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps the subject of a certificate to a user name, with the syntax and meaning of Kafka's
+ * {@code ssl.principal.mapping.rules} (KIP-371). Immutable.
+ */
+public final class PrincipalRules {
+    private static final String FIELD = "((?:[^/\\\\]|\\\\.)*+)/";
+
+    /** Kafka skips an empty rule, and any text between a rule and the next comma. */
+    private static final Pattern NEXT_RULE =
+            Pattern.compile("\\G\\s*(?:(DEFAULT)|RULE:" + FIELD + FIELD + "([LU]?)[^,]*)?\\s*(?:,|$)");
+
+    private static final Pattern GROUP_REFERENCE = Pattern.compile("\\\\.|\\$(\\d)");
+
+    private record Rule(Pattern pattern, String replacement, String letterCase) {
+        String apply(String subject) {
+            String name = pattern.matcher(subject).replaceAll(replacement);
+            return switch (letterCase) {
+                case "L" -> name.toLowerCase(Locale.ROOT);
+                case "U" -> name.toUpperCase(Locale.ROOT);
+                default -> name;
+            };
+        }
+    }
+
+    private final String text;
+    private final List<Rule> rules;
+
+    private PrincipalRules(String text, List<Rule> rules) {
+        this.text = text;
+        this.rules = List.copyOf(rules);
+    }
+
+    /** @throws IllegalArgumentException if a rule is malformed */
+    public static PrincipalRules parse(String text) {
+        List<Rule> rules = new ArrayList<>();
+        Matcher next = NEXT_RULE.matcher(text);
+        for (int position = 0; position < text.length(); position = next.end()) {
+            if (!next.find()) {
+                throw new IllegalArgumentException("'" + text.substring(position).strip()
+                        + "' starts with neither DEFAULT nor RULE:pattern/replacement/");
+            }
+            if (next.group(1) != null) {
+                rules.add(rule("(?s).*", "$0", ""));
+            } else if (next.group(2) != null) {
+                rules.add(rule(next.group(2), next.group(3), next.group(4)));
+            }
+        }
+        return new PrincipalRules(text, rules);
+    }
+
+    private static Rule rule(String expression, String replacement, String letterCase) {
+        try {
+            Pattern pattern = Pattern.compile(expression);
+            int groups = pattern.matcher("").groupCount();
+            // A reference to a group that the pattern lacks stands for itself.
+            String template = GROUP_REFERENCE.matcher(replacement).replaceAll(found -> {
+                boolean isLiteral = found.group(1) != null && Integer.parseInt(found.group(1)) > groups;
+                return Matcher.quoteReplacement((isLiteral ? "\\" : "") + found.group());
+            });
+            // Java checks a replacement only at a match, which the empty alternative forces.
+            var _ = Pattern.compile("|" + expression).matcher("").replaceAll(template);
+            return new Rule(pattern, template, letterCase);
+        } catch (IllegalArgumentException e) {
+            String cause = e instanceof PatternSyntaxException syntax ? syntax.getDescription() : e.getMessage();
+            throw new IllegalArgumentException("RULE:" + expression + "/" + replacement + "/ is invalid: " + cause, e);
+        }
+    }
+
+    /**
+     * Applies the first rule that matches the whole subject; empty if none does.
+     *
+     * @param subject in the form of RFC 2253
+     */
+    public Optional<String> userName(String subject) {
+        return rules.stream()
+                .filter(rule -> rule.pattern().matcher(subject).matches())
+                .findFirst()
+                .map(rule -> rule.apply(subject));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof PrincipalRules that && text.equals(that.text);
+    }
+
+    @Override
+    public int hashCode() {
+        return text.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}
