@@ -15,7 +15,7 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance security http storage-format monitoring browser
-  kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
@@ -81,6 +81,12 @@ part_conformance() {
   require_clients
   require_debian openssl:openssl kcat:kcat
   client/conformance/run --secure
+}
+
+part_client-networks() {
+  require_clients
+  require_fault_tools
+  run_tests -Pfull -Dtest=ClientNetworksTest -Dnetworks.clients="${CLIENTS:-all}" -Dnetworks.faults="${FAULTS:-all}"
 }
 
 part_security() {

@@ -7,6 +7,7 @@ import dev.balsa.bench.compare.WideConsumer;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
 import dev.balsa.bench.growth.Ageing;
 import dev.balsa.bench.growth.IdleState;
+import dev.balsa.bench.network.ClientNetworks;
 import dev.balsa.bench.overload.Overload;
 import dev.balsa.bench.queue.OrderedWorkers;
 import dev.balsa.bench.queue.ShareConsumers;
@@ -62,6 +63,7 @@ import picocli.CommandLine.Option;
             OrderedWorkers.class,
             Consume.class,
             WideConsumer.class,
+            ClientNetworks.class,
             Density.class,
             Survival.class,
             Scaling.class,

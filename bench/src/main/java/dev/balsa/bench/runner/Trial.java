@@ -67,6 +67,12 @@ public final class Trial {
         progress(metric + ": " + Report.format(value));
     }
 
+    /** Returns a view that adds samples for another subject, for a trial that measures several side by side. */
+    public Trial of(String otherTable, String otherSubject) {
+        runner.report().addSubject(otherTable, otherSubject);
+        return new Trial(runner, otherTable, otherSubject, round, directory);
+    }
+
     /** Adds the median, the 99th percentile and the maximum, unless the histogram is empty. */
     public void add(String metric, Histogram nanos) {
         if (nanos.getTotalCount() > 0) {

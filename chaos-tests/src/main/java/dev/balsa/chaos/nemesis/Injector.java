@@ -3,7 +3,6 @@ package dev.balsa.chaos.nemesis;
 import dev.balsa.chaos.disk.FileCorrupter;
 import dev.balsa.chaos.lab.BrokerHost;
 import dev.balsa.chaos.lab.LabCluster;
-import dev.balsa.chaos.net.Impairment;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
@@ -33,27 +32,15 @@ final class Injector implements Injection {
     @Override
     public Undo inject(int id, Fault fault, long durationMs, List<Integer> ids)
             throws IOException, InterruptedException {
+        if (fault.kind().isNetwork()) {
+            return new NetworkInjector(cluster.network(), List.of(NetworkLab.CLIENTS)).inject(fault, ids);
+        }
         List<BrokerHost> hosts = ids.stream().map(cluster::host).toList();
         return switch (fault.kind()) {
             case KILL -> takeDown(hosts, BrokerHost::kill, host -> {});
             case PAUSE -> forEach(hosts, BrokerHost::pause, BrokerHost::resume);
             case RESTART -> takeDown(hosts, BrokerHost::stop, host -> {});
             case ROLLING_RESTART -> rollingRestart(hosts);
-            case CUT -> cluster.network().cut(ids, others(ids));
-            case ONE_WAY_CUT ->
-                fault.is(Parameter.INBOUND)
-                        ? cluster.network().drop(others(ids), ids, 100)
-                        : cluster.network().drop(ids, others(ids), 100);
-            case BRIDGE -> bridge(ids);
-            case ISOLATE -> cluster.network().cut(ids, allHostsExcept(ids));
-            case LOSS -> loss(ids, fault.get(Parameter.PERCENT));
-            case BANDWIDTH -> bandwidth(ids, fault.get(Parameter.KILOBITS_PER_SECOND));
-            case DELAY ->
-                cluster.network()
-                        .impair(ids, Impairment.delay(fault.get(Parameter.DELAY_MS), fault.get(Parameter.JITTER_MS)));
-            case DUPLICATE -> cluster.network().impair(ids, Impairment.duplicate(fault.get(Parameter.PERCENT)));
-            case REORDER -> cluster.network().impair(ids, Impairment.reorder(fault.get(Parameter.PERCENT)));
-            case RESET -> forEach(hosts, host -> cluster.network().resetConnections(host.id()), host -> {});
             case POWER_CUT ->
                 takeDown(hosts, BrokerHost::cutPower, host -> host.disk().restorePower());
             case DISK_FULL ->
@@ -199,42 +186,7 @@ final class Injector implements Injection {
         return () -> {};
     }
 
-    private Undo bridge(List<Integer> ids) throws IOException {
-        List<Integer> others = others(ids);
-        int half = (others.size() + 1) / 2;
-        return cluster.network().cut(others.subList(0, half), others.subList(half, others.size()));
-    }
-
-    private Undo loss(List<Integer> ids, int percent) throws IOException {
-        List<Integer> allHosts = allHostsExcept(List.of());
-        Undo out = cluster.network().drop(ids, allHosts, percent);
-        Undo in = cluster.network().drop(allHosts, ids, percent);
-        return Undo.all(List.of(out, in));
-    }
-
-    private Undo bandwidth(List<Integer> ids, int kilobitsPerSecond) throws IOException {
-        List<Undo> undo = new ArrayList<>();
-        for (int id : ids) {
-            undo.add(cluster.network().limitRate(id, kilobitsPerSecond));
-        }
-        return Undo.all(undo);
-    }
-
     private FileCorrupter corrupter(int id, BrokerHost host) {
         return new FileCorrupter(host.disk().data(), seed * 31 + id, /* aimsAtLargeFiles= */ cluster.hasFullSegments());
-    }
-
-    private List<Integer> others(List<Integer> ids) {
-        return cluster.hosts().stream()
-                .map(BrokerHost::id)
-                .filter(id -> !ids.contains(id))
-                .toList();
-    }
-
-    /** Includes the clients' address. */
-    private List<Integer> allHostsExcept(List<Integer> ids) {
-        List<Integer> others = new ArrayList<>(others(ids));
-        others.add(NetworkLab.CLIENTS);
-        return others;
     }
 }

@@ -80,6 +80,12 @@ final class ImpairedLink implements AutoCloseable {
         running.getOutputStream().flush();
     }
 
+    /** Returns the number of frames from the host that the running relay has passed on, or 0 if none runs. */
+    synchronized long relayedFrames() throws IOException {
+        Path counter = Path.of("/sys/class/net", tap(), "statistics/rx_packets");
+        return relay == null ? 0 : Long.parseLong(Files.readString(counter).strip());
+    }
+
     private String tap() {
         return wire + "t";
     }

@@ -4,14 +4,17 @@ import dev.balsa.chaos.Shell;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
- * A bridge with one network namespace per broker. Clients run outside the namespaces, at the bridge's address. Packets
- * are dropped silently. Requires root, {@code ip}, {@code tc}, {@code ss}, {@code nft} and {@code gcc}.
+ * A bridge with one network namespace per broker. Clients run outside the namespaces, at the bridge's address, or on
+ * {@linkplain #addClientHost hosts of their own}. A host's id is the last octet of its address. Packets are dropped
+ * silently. Requires root, {@code ip}, {@code tc}, {@code ss}, {@code nft} and {@code gcc}.
  *
  * <p>All resources are named after the lab's number, and leftovers of a killed run with that number are removed first.
  * Thread-safe.
@@ -30,9 +33,25 @@ public final class NetworkLab implements BrokerNetwork {
     private final int number;
     private final int brokers;
     private final PacketRules rules;
-    private final Map<Integer, ImpairedLink> links = new LinkedHashMap<>();
+    private final Map<Integer, ImpairedLink> links = new ConcurrentHashMap<>();
+    private final Path relay;
 
-    private NetworkLab(int number, int brokers) {
+    /**
+     * An established TCP connection, as a broker sees it.
+     *
+     * @param host the host at the other end
+     * @param port the port at the other end
+     * @param bytes the payload so far, in both directions
+     */
+    public record Connection(int broker, int host, int port, long bytes) {
+        /** Whether both describe one connection, possibly at different times. */
+        public boolean isSameAs(Connection other) {
+            return broker == other.broker && host == other.host && port == other.port;
+        }
+    }
+
+    private NetworkLab(int number, int brokers, Path relay) {
+        this.relay = relay;
         this.name = "balsa" + number;
         this.prefix = "10.213." + number + ".";
         this.number = number;
@@ -49,10 +68,10 @@ public final class NetworkLab implements BrokerNetwork {
         if (number < 1 || number > MAX_LAB) {
             throw new IllegalArgumentException("a lab needs a number from 1 to " + MAX_LAB + ": " + number);
         }
-        NetworkLab lab = new NetworkLab(number, brokers);
+        NetworkLab lab = new NetworkLab(number, brokers, ImpairedLink.compile(scratch));
         lab.remove();
         try {
-            lab.build(ImpairedLink.compile(scratch));
+            lab.build();
         } catch (IOException e) {
             lab.remove();
             throw e;
@@ -60,7 +79,7 @@ public final class NetworkLab implements BrokerNetwork {
         return lab;
     }
 
-    private void build(Path relay) throws IOException {
+    private void build() throws IOException {
         // Fix the MAC address. Otherwise it changes when a device is attached or detached, stalling all client
         // connections.
         String address = String.format(Locale.ROOT, "02:ba:15:a0:%02x:%02x", number, CLIENTS);
@@ -68,16 +87,40 @@ public final class NetworkLab implements BrokerNetwork {
         Shell.run("ip", "address", "add", prefix + CLIENTS + "/24", "dev", name);
         Shell.run("ip", "link", "set", name, "up");
         for (int broker = 1; broker <= brokers; broker++) {
-            String namespace = namespace(broker);
-            Shell.run("ip", "netns", "add", namespace);
-            Shell.run("ip", "link", "add", device(broker), "type", "veth", "peer", "name", "eth0", "netns", namespace);
-            Shell.run("ip", "link", "set", device(broker), "master", name, "up");
-            Shell.run("ip", "-n", namespace, "address", "add", prefix + broker + "/24", "dev", "eth0");
-            Shell.run("ip", "-n", namespace, "link", "set", "eth0", "up");
-            Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
-            links.put(broker, new ImpairedLink(relay, name, device(broker)));
+            addHost(broker);
         }
         Shell.runWith(rules.script(), "nft", "-f", "-");
+    }
+
+    private void addHost(int host) throws IOException {
+        String namespace = namespace(host);
+        Shell.run("ip", "netns", "add", namespace);
+        Shell.run("ip", "link", "add", device(host), "type", "veth", "peer", "name", "eth0", "netns", namespace);
+        Shell.run("ip", "link", "set", device(host), "master", name, "up");
+        Shell.run("ip", "-n", namespace, "address", "add", prefix + host + "/24", "dev", "eth0");
+        Shell.run("ip", "-n", namespace, "link", "set", "eth0", "up");
+        Shell.run("ip", "-n", namespace, "link", "set", "lo", "up");
+        links.put(host, new ImpairedLink(relay, name, device(host)));
+    }
+
+    /** Adds a host with a link of its own, and returns its id. {@link #launcher} starts a process on it. */
+    public synchronized int addClientHost() throws IOException {
+        int host = links.size() + 1;
+        addHost(host);
+        for (int broker : brokers()) {
+            useCubic(host, broker);
+            useCubic(broker, host);
+        }
+        return host;
+    }
+
+    /** Rates on narrow and long links depend on the congestion control, whose default differs between machines. */
+    private void useCubic(int from, int to) throws IOException {
+        Shell.run("ip", "-n", namespace(from), "route", "add", prefix + to, "dev", "eth0", "congctl", "cubic");
+    }
+
+    public List<Integer> brokers() {
+        return IntStream.rangeClosed(1, brokers).boxed().toList();
     }
 
     @Override
@@ -140,40 +183,92 @@ public final class NetworkLab implements BrokerNetwork {
         };
     }
 
-    /** Limits the broker's outbound bandwidth. */
-    public Undo limitRate(int broker, int kilobitsPerSecond) throws IOException {
-        String namespace = namespace(broker);
-        Shell.run(
-                "tc",
-                "-n",
-                namespace,
-                "qdisc",
-                "replace",
-                "dev",
-                "eth0",
-                "root",
-                "tbf",
-                "rate",
-                kilobitsPerSecond + "kbit",
-                "burst",
-                "16kb",
-                "latency",
-                "400ms");
-        // Also works if another limit has replaced this one.
-        return () -> Shell.run("tc", "-n", namespace, "qdisc", "replace", "dev", "eth0", "root", "pfifo");
+    /** Drops the packets of the broker's present connections with these hosts, until undone. */
+    public Undo forgetConnections(int broker, List<Integer> hosts) throws IOException {
+        List<PacketRules.Drop> drops = new ArrayList<>();
+        for (Connection each : connections(broker)) {
+            if (hosts.contains(each.host())) {
+                drops.add(new PacketRules.Drop(each.host(), broker, 100, "tcp sport " + each.port() + " "));
+                drops.add(new PacketRules.Drop(broker, each.host(), 100, "tcp dport " + each.port() + " "));
+            }
+        }
+        return dropAll(drops);
     }
 
-    /** Impairs the links of these brokers, until undone. */
+    public List<Connection> connections(int broker) throws IOException {
+        String sockets =
+                Shell.run("nsenter", "--net=/run/netns/" + namespace(broker), "ss", "-tinOH", "state", "established");
+        // The greedy start skips the local address.
+        return Pattern.compile("(?m)^.*" + Pattern.quote(prefix) + "(\\d+)]?:(\\d+)(.*)")
+                .matcher(sockets)
+                .results()
+                .map(socket -> new Connection(
+                        broker,
+                        Integer.parseInt(socket.group(1)),
+                        Integer.parseInt(socket.group(2)),
+                        sum("bytes_(?:acked|received):", socket.group(3))))
+                .toList();
+    }
+
+    /**
+     * Returns how often the active faults have dropped, held back or relayed a packet of a broker or client host. The
+     * count of drops restarts whenever a fault that drops packets begins or ends.
+     */
+    public long affectedPackets(int host) throws IOException {
+        String drops = Shell.run("nft", "list", "table", "bridge", name);
+        String queues = Shell.run("tc", "-s", "qdisc", "show", "dev", device(host))
+                + Shell.run("tc", "-s", "-n", namespace(host), "qdisc", "show", "dev", "eth0");
+        return sum(Pattern.quote(prefix + host) + " .*counter packets ", drops)
+                + sum("overlimits ", queues)
+                + link(host).relayedFrames();
+    }
+
+    /** Adds up the numbers that follow a regular expression. */
+    private static long sum(String label, String text) {
+        return Pattern.compile(label + "(\\d+)")
+                .matcher(text)
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .sum();
+    }
+
+    /** Limits the host's outbound bandwidth. */
+    public Undo limitRate(int host, int kilobitsPerSecond) throws IOException {
+        return limitRate("eth0", kilobitsPerSecond, "tc", "-n", namespace(host), "-batch", "-");
+    }
+
+    private static Undo limitRate(String device, int kilobitsPerSecond, String... tc) throws IOException {
+        String replace = "qdisc replace dev " + device + " root ";
+        Shell.runWith(replace + "tbf rate " + kilobitsPerSecond + "kbit burst 16kb latency 400ms\n", tc);
+        // Also works if another limit has replaced this one.
+        return () -> Shell.runWith(replace + "pfifo\n", tc);
+    }
+
+    /** Limits the bandwidth of each of these hosts, in each direction. */
+    public Undo narrow(List<Integer> hosts, int kilobitsPerSecond) throws IOException {
+        List<Undo> undo = new ArrayList<>();
+        for (int host : hosts) {
+            undo.add(limitRate(host, kilobitsPerSecond));
+            undo.add(limitRate(device(host), kilobitsPerSecond, "tc", "-batch", "-"));
+        }
+        return Undo.all(undo);
+    }
+
+    /** Impairs the links of these hosts, until undone. */
     public Undo impair(List<Integer> ids, Impairment impairment) throws IOException {
         List<Undo> undo = new ArrayList<>();
         for (int id : ids) {
-            ImpairedLink link = links.get(id);
-            if (link == null) {
-                throw new IllegalArgumentException("there is no broker " + id);
-            }
-            undo.add(link.impair(impairment));
+            undo.add(link(id).impair(impairment));
         }
         return Undo.all(undo);
+    }
+
+    private ImpairedLink link(int host) {
+        ImpairedLink link = links.get(host);
+        if (link == null) {
+            throw new IllegalArgumentException("there is no host " + host);
+        }
+        return link;
     }
 
     /** Resets all of the broker's TCP connections, on both sides. */

@@ -10,8 +10,16 @@ import java.util.TreeMap;
  * identified by the last octet of their IPv4 address.
  */
 final class PacketRules {
-    /** Drops a share of the packets in one direction. */
-    record Drop(int from, int to, int percent) {
+    /**
+     * Drops a share of the packets in one direction.
+     *
+     * @param condition a further nftables match with a trailing space, or empty
+     */
+    record Drop(int from, int to, int percent, String condition) {
+        Drop(int from, int to, int percent) {
+            this(from, to, percent, "");
+        }
+
         Drop {
             if (percent < 1 || percent > 100) {
                 throw new IllegalArgumentException("Percentage must be from 1 to 100: " + percent + " %");
@@ -46,8 +54,8 @@ final class PacketRules {
         for (List<Drop> fault : drops.values()) {
             for (Drop drop : fault) {
                 String share = drop.percent == 100 ? "" : "numgen random mod 100 < " + drop.percent + " ";
-                rules.add(
-                        "    ip saddr " + prefix + drop.from + " ip daddr " + prefix + drop.to + " " + share + "drop");
+                rules.add("    ip saddr " + prefix + drop.from + " ip daddr " + prefix + drop.to + " " + drop.condition
+                        + share + "counter drop");
             }
         }
         // Packets between brokers are forwarded by the bridge; those of clients enter or leave it at this machine.

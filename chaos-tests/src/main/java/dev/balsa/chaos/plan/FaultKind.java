@@ -98,7 +98,11 @@ public enum FaultKind {
     /** This share of the existing objects and markers is missing, and returns by itself. */
     OBJECT_HIDING(Scope.SIMULATED, Parameter.PERCENT),
     /** The brokers move to a copy of the object store one by one, whatever the target. */
-    STORE_FORK(Scope.SIMULATED);
+    STORE_FORK(Scope.SIMULATED),
+    /** Partitions the target from the clients. It still reaches the other brokers. */
+    CLIENT_CUT(Scope.WRITTEN),
+    /** A firewall silently drops the packets of the clients' present connections to the target. New ones work. */
+    FORGET_CONNECTIONS(Scope.WRITTEN);
 
     /** The targets that a generated plan may choose. */
     enum Scope {
@@ -120,6 +124,8 @@ public enum FaultKind {
         SIMULATED,
         /** Generated only by {@link StorePlan} or {@link OverloadPlan}. */
         ADDED,
+        /** Only in written plans, on real processes. */
+        WRITTEN,
         /** Deliberately violates the guarantees to test the checkers. Never generated. */
         CONTROL
     }
@@ -149,7 +155,19 @@ public enum FaultKind {
 
     /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED && scope != Scope.ADDED;
+        return switch (scope) {
+            case CONTROL, OPERATOR, SIMULATED, ADDED, WRITTEN -> false;
+            default -> true;
+        };
+    }
+
+    /** Whether it is a fault of the network between real processes. Every client is tested under each of these. */
+    public boolean isNetwork() {
+        return switch (this) {
+            case CUT, ONE_WAY_CUT, BRIDGE, ISOLATE, CLIENT_CUT -> true;
+            case LOSS, DUPLICATE, DELAY, REORDER, BANDWIDTH, RESET, FORGET_CONNECTIONS -> true;
+            default -> false;
+        };
     }
 
     /** Whether the target's data is corrupted or lost and must be repaired from other replicas. */

@@ -15,7 +15,7 @@ class PacketRulesTest {
         int first = rules.add(List.of(new PacketRules.Drop(1, 2, 100), new PacketRules.Drop(2, 1, 100)));
         int second = rules.add(List.of(new PacketRules.Drop(1, 2, 100)));
         rules.remove(first);
-        assertEquals(List.of("ip saddr 10.213.7.1 ip daddr 10.213.7.2 drop"), drops());
+        assertEquals(List.of("ip saddr 10.213.7.1 ip daddr 10.213.7.2 counter drop"), drops());
         rules.remove(second);
         assertEquals(List.of(), drops());
     }
@@ -23,7 +23,7 @@ class PacketRulesTest {
     @Test
     void aShareOfThePacketsIsDropped() {
         rules.add(List.of(new PacketRules.Drop(254, 3, 25)));
-        assertEquals(List.of("ip saddr 10.213.7.254 ip daddr 10.213.7.3 numgen random mod 100 < 25 drop"), drops());
+        assertEquals(List.of("ip saddr 10.213.7.254 ip daddr 10.213.7.3 numgen random mod 100 < 25 counter drop"), drops());
     }
 
     @Test

@@ -1,0 +1,17 @@
+package dev.balsa.bench.network;
+
+import java.util.Locale;
+
+/** What a load program does. */
+public enum Role {
+    PRODUCER,
+    /** The only member of a group. It commits once a second. */
+    CONSUMER,
+    /** The only worker of a queue. */
+    WORKER;
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
