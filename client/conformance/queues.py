@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from balsa._cluster import Cluster
 from balsa.v1 import config_pb2, queue_pb2
 from harness import TEST_TIMEOUT, b64, equal, record, text, until
-from suite import fails_with, needs_single_address, numbers
+from suite import fails_with, numbers
 
 LOCK_MS = 3_000
 
@@ -238,7 +238,6 @@ def test_queue_worker_reports_a_lost_lock_once(t):
     equal(shut_down(queue)["lost"], ["STALE_RECEIPT"])
 
 
-@needs_single_address
 def test_queue_worker_repeats_an_acknowledgement_without_a_response(t):
     t.topic()
     t.fill(["block"])

@@ -73,9 +73,6 @@ def only_in(*languages):
     return restrict
 
 
-needs_single_address = only_in("python", "asyncio", "typescript")
-
-
 @contextlib.contextmanager
 def fails_with(reason, end_offset=None):
     try:
@@ -167,7 +164,6 @@ def test_rejected_record_fails_alone_and_definitely(t):
     equal(t.reader().read(2), ["before", "after"])
 
 
-@needs_single_address
 def test_retry_after_a_lost_response_writes_once(t):
     topic = t.topic()
     forward, options = t.port_forward()
@@ -182,7 +178,6 @@ def test_retry_after_a_lost_response_writes_once(t):
     equal(t.end_offset(), 3)
 
 
-@needs_single_address
 def test_timeout_has_an_unknown_outcome_and_spares_later_records(t):
     topic = t.topic()
     t.fill(["0"])
@@ -198,7 +193,6 @@ def test_timeout_has_an_unknown_outcome_and_spares_later_records(t):
     equal(producer.write([record(topic, "3")]), [(0, 3)])
 
 
-@needs_single_address
 def test_everything_works_through_one_address(t):
     forward, options = t.port_forward()
     admin = t.create("admin", **options)
@@ -237,7 +231,6 @@ def test_append_writes_only_at_the_expected_end_offset(t):
     equal(consumer.records[4], fields | {"topic": t.name, "partition": 0, "offset": 4})
 
 
-@needs_single_address
 def test_append_whose_response_was_lost_reports_its_success(t):
     t.topic()
     forward, options = t.port_forward()

@@ -1,7 +1,7 @@
 """The transactional behavior that every client must have. The tests run like those of suite.py."""
 
 from harness import b64, equal, poll_until, record, until
-from suite import fails_with, needs_single_address, numbers
+from suite import fails_with, numbers
 
 
 def producer_of(t, driver=None, **options):
@@ -162,7 +162,6 @@ def test_calls_in_the_wrong_state_write_nothing(t):
     equal(t.end_offset(), 0)
 
 
-@needs_single_address
 def test_close_aborts_through_one_address(t):
     t.topic()
     _, options = t.port_forward()

@@ -55,6 +55,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class Driver {
     private static final Map<String, String> OPTIONS = Map.ofEntries(
             Map.entry("bootstrap", "bootstrap.servers"),
+            Map.entry("single_address", "single.address"),
             Map.entry("linger_ms", "linger.ms"),
             Map.entry("delivery_timeout_ms", "delivery.timeout.ms"),
             Map.entry("compression", "compression.type"),

@@ -5,6 +5,7 @@ import static dev.balsa.client.config.ClientKeys.label;
 import static dev.balsa.client.config.ClientKeys.range;
 import static dev.balsa.client.config.ClientKeys.requiredList;
 
+import dev.balsa.client.config.ClientKeys;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.common.config.ConfigKey;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ public final class AdminOptions {
     public static final OptionTable TABLE = new OptionTable(List.of(
                     requiredList(
                             BOOTSTRAP_SERVERS, "comma-separated host:port list of brokers for the initial connection"),
+                    ClientKeys.SINGLE_ADDRESS,
                     label(CLIENT_ID, "name of this client in the brokers' logs"),
                     count(REQUEST_TIMEOUT_MS, 30_000, 1, "timeout of a single request, in milliseconds"),
                     count(DEFAULT_API_TIMEOUT_MS, 60_000, 1, "timeout of a call including retries, in milliseconds"),

@@ -346,7 +346,8 @@ public final class BalsaAdmin implements AutoCloseable {
                 .callBroker(
                         endpoint,
                         ClusterServiceGrpc.getListReplicasMethod(),
-                        ListReplicasRequest.newBuilder().setTopic(topic).build())
+                        ListReplicasRequest.newBuilder().setTopic(topic).build(),
+                        id -> ListReplicasRequest.newBuilder().setTopic(topic).setBrokerId(id).build())
                 .getReplicasList()
                 .stream()
                 .map(ResponseMapper::replica)
@@ -363,7 +364,8 @@ public final class BalsaAdmin implements AutoCloseable {
                 .callBroker(
                         endpoint,
                         ClusterServiceGrpc.getListDataDirectoriesMethod(),
-                        ListDataDirectoriesRequest.getDefaultInstance())
+                        ListDataDirectoriesRequest.getDefaultInstance(),
+                        id -> ListDataDirectoriesRequest.newBuilder().setBrokerId(id).build())
                 .getDirectoriesList()
                 .stream()
                 .map(ResponseMapper::directory)

@@ -7,14 +7,16 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.net.Backoff;
+import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.Reason;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
+import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -33,6 +35,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,7 @@ final class BrokerCalls implements AutoCloseable {
     /** Guards against endless pagination. At 1000 items per page, no cluster reaches it. */
     private static final int MAX_PAGES = 10_000;
 
+    private final ClientNetwork network;
     private final BrokerChannels channels;
     private final Set<String> endpoints;
     private final Backoff backoff;
@@ -54,7 +58,8 @@ final class BrokerCalls implements AutoCloseable {
     private boolean closed;
 
     BrokerCalls(OptionValues options, ChannelFactory factory, RandomGenerator random) {
-        this.channels = new BrokerChannels(factory);
+        this.network = ClientNetwork.of(options, factory, ClientClock.SYSTEM, Runnable::run);
+        this.channels = network.newChannels();
         this.endpoints = new LinkedHashSet<>(options.list(AdminOptions.BOOTSTRAP_SERVERS));
         this.backoff = new Backoff(
                 options.longValue(AdminOptions.RETRY_BACKOFF_MS),
@@ -166,6 +171,7 @@ final class BrokerCalls implements AutoCloseable {
                         throw new RejectedException(last, ambiguous);
                     }
                     ambiguous |= !failed.neverSent;
+                    network.tryAnotherBrokerAt(endpoint);
                     deprioritize(endpoint);
                 }
                 if (System.nanoTime() - deadlineNanos > 0) {
@@ -185,8 +191,19 @@ final class BrokerCalls implements AutoCloseable {
                 && failure.reason() != Reason.REASON_UNKNOWN_PARTITION;
     }
 
-    /** Calls one specific broker, without retries. */
-    <Q, R> R callBroker(String endpoint, MethodDescriptor<Q, R> method, Q request) {
+    /**
+     * Calls one specific broker, without retries. In single-address mode, any broker forwards the request to it.
+     *
+     * @param forBrokerId returns the request that names the broker
+     */
+    <Q, R> R callBroker(String endpoint, MethodDescriptor<Q, R> method, Q request, IntFunction<Q> forBrokerId) {
+        if (network.isSingleAddress()) {
+            for (var broker : describeBrokers()) {
+                if (broker.getEndpoint().equals(endpoint)) {
+                    return call(method, forBrokerId.apply(broker.getId()));
+                }
+            }
+        }
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(requestTimeoutMs);
         try {
             return attempt(endpoint, method, request, deadlineNanos);
@@ -241,16 +258,19 @@ final class BrokerCalls implements AutoCloseable {
 
     /** Adds all brokers as fallbacks, for work that must outlast the bootstrap servers. */
     void discoverBrokers() {
+        addEndpoints(describeBrokers().stream().map(BrokerMetadata::getEndpoint).toList());
+    }
+
+    List<BrokerMetadata> describeBrokers() {
         var brokersOnly = GetMetadataRequest.newBuilder().addTopics("").build();
-        addEndpoints(call(MetadataServiceGrpc.getGetMetadataMethod(), brokersOnly).getBrokersList().stream()
-                .map(broker -> broker.getEndpoint())
-                .toList());
+        return call(MetadataServiceGrpc.getGetMetadataMethod(), brokersOnly).getBrokersList();
     }
 
     /** Adds discovered brokers as fallbacks for the bootstrap servers. */
     synchronized void addEndpoints(List<String> more) {
-        for (String endpoint : more) {
-            if (endpoints.size() < MAX_BROKERS && !endpoint.isEmpty()) {
+        network.onDiscovered(more);
+        for (String endpoint : network.brokers()) {
+            if (endpoints.size() < MAX_BROKERS ) {
                 endpoints.add(endpoint);
             }
         }
@@ -269,17 +289,12 @@ final class BrokerCalls implements AutoCloseable {
 
     private <Q, R> R attempt(String endpoint, MethodDescriptor<Q, R> method, Q request, long deadlineNanos)
             throws AttemptFailedException {
-        ManagedChannel channel = channels.get(endpoint);
         long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
-                Math.max(1, Math.min(requestTimeoutMs, remainingMs)), TimeUnit.MILLISECONDS);
+        ClientCall<Q, R> call = channels.get(endpoint).newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
         try {
-            return ClientCalls.blockingUnaryCall(channel, method, options, request);
+            return ClientCalls.blockingUnaryCall(call, request);
         } catch (StatusRuntimeException e) {
             BrokerFailure failure = BrokerFailure.of(e);
-            if (failure.needsNewConnection()) {
-                channels.discard(endpoint, channel);
-            }
             // Nothing was sent if the connect failed, which gRPC reveals only through the cause.
             boolean neverSent = failure.hasDefiniteReason() || e.getStatus().getCause() instanceof ConnectException;
             throw new AttemptFailedException(failure, neverSent);
@@ -320,7 +335,7 @@ final class BrokerCalls implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         notifyAll();
-        channels.close();
+        network.close();
     }
 
     private static final class AttemptFailedException extends Exception {

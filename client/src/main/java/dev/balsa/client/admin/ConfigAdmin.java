@@ -4,8 +4,6 @@ import dev.balsa.proto.v1.AlterConfigsRequest;
 import dev.balsa.proto.v1.ConfigResourceType;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.DescribeConfigsRequest;
-import dev.balsa.proto.v1.GetMetadataRequest;
-import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OptionChange;
 import io.grpc.MethodDescriptor;
 import java.util.Collection;
@@ -69,12 +67,9 @@ public final class ConfigAdmin {
 
     /** Any broker rejects the request for an unknown id. */
     private <Q, R> R callBroker(String id, MethodDescriptor<Q, R> method, Q request) {
-        // A request without topics would describe all of them.
-        var brokersOnly = GetMetadataRequest.newBuilder().addTopics("__groups").build();
-        for (var broker : calls.call(MetadataServiceGrpc.getGetMetadataMethod(), brokersOnly)
-                .getBrokersList()) {
+        for (var broker : calls.describeBrokers()) {
             if (id.equals(Integer.toString(broker.getId()))) {
-                return calls.callBroker(broker.getEndpoint(), method, request);
+                return calls.callBroker(broker.getEndpoint(), method, request, brokerId -> request);
             }
         }
         return calls.call(method, request);

@@ -19,6 +19,13 @@ public final class ClientKeys {
     /** A comma-separated string or an {@link Iterable}. Blank items are skipped; at least one item must remain. */
     public static final ConfigType<List<String>> LIST = new ConfigType<>("a comma-separated list", ClientKeys::items);
 
+    /** An option of every client. */
+    public static final ConfigKey<Boolean> SINGLE_ADDRESS = flag(
+            "single.address",
+            false,
+            "connect only to bootstrap.servers, whose brokers forward the requests; for a load balancer, proxy or"
+                    + " port forward");
+
     /** The listener name that Kafka's bootstrap lists may put before an address. */
     private static final Pattern LISTENER_NAME = Pattern.compile("^[A-Za-z][\\w-]*://");
 

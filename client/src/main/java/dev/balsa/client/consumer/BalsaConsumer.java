@@ -12,11 +12,13 @@ import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.TopicNames;
 import dev.balsa.client.net.UnaryCalls;
@@ -76,7 +78,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private final ClientClock clock;
     private final RecordCollector<K, V> collector;
     private final BrokerChannels dataChannels;
-    private final BrokerChannels controlChannels;
+    private final ClientNetwork network;
     private final MetadataCache metadata;
     private final Assignment assignment;
     private final ConsumerEventLoop loop;
@@ -141,8 +143,9 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
         values.logWarnings(LOG);
 
         Inbox inbox = new Inbox();
-        this.dataChannels = new BrokerChannels(channelFactory);
-        this.controlChannels = new BrokerChannels(channelFactory);
+        this.network = ClientNetwork.of(values, channelFactory, clock, Runnable::run);
+        this.dataChannels = network.newChannels();
+        BrokerChannels controlChannels = network.newChannels();
         this.metadata = new MetadataCache();
         ClusterBinding cluster = new ClusterBinding();
         Backoff backoff = new Backoff(settings.retryBackoffMs(), settings.retryBackoffMaxMs(), random);
@@ -156,11 +159,11 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 random,
                 changed -> cluster.observe(metadata.clusterId()));
         ConsumerContext context = new ConsumerContext(
-                settings, clock, cluster, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics);
+                settings, clock, cluster, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics, new StallLog(LOG));
         this.assignment = new Assignment();
         this.loop = new ConsumerEventLoop(inbox, clock, refresher, cluster, assignment);
         this.topicLookups = new TopicLookups(context, new UnaryCalls(controlChannels, inbox), loop);
-        OffsetLookups lookups = new OffsetLookups(context);
+        OffsetLookups lookups = new OffsetLookups(context, new UnaryCalls(controlChannels, inbox));
         this.fetcher = new Fetcher(context, lookups, assignment, settings.reset(), inbox);
         this.search = new OffsetSearch(context, lookups, loop);
         this.positions = new Positions(context, assignment, lookups, fetcher, search, loop);
@@ -623,8 +626,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             disconnected = true;
             fetcher.close(new UnaryCalls(dataChannels, Runnable::run), remainingMs(deadlineMs));
             metadata.close();
-            dataChannels.close();
-            controlChannels.close();
+            network.close();
             collector.close();
         }
     }

@@ -87,6 +87,7 @@ public final class ConsumerConfig {
                 requiredList(
                         BOOTSTRAP_SERVERS_CONFIG,
                         "comma-separated host:port list of brokers for the initial connection"),
+                ClientKeys.SINGLE_ADDRESS,
                 choice(
                         CLIENT_DNS_LOOKUP_CONFIG,
                         USE_ALL_DNS_IPS,

@@ -4,6 +4,7 @@ import dev.balsa.client.group.ClusterBinding;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.net.Backoff;
 
@@ -16,4 +17,5 @@ record ConsumerContext(
         MetadataRefresher refresher,
         UnaryCalls calls,
         Backoff backoff,
-        ConsumerMetrics metrics) {}
+        ConsumerMetrics metrics,
+        StallLog stalls) {}

@@ -1,5 +1,6 @@
 package dev.balsa.client.consumer;
 
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.PartitionMessages;
@@ -14,11 +15,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -48,7 +47,9 @@ final class FetchSender {
     private final ConsumerContext context;
     private final Assignment assigned;
     private final BiConsumer<InFlightFetch, Outcome<FetchResult>> receiver;
-    private final Set<InFlightFetch> calls = new LinkedHashSet<>();
+    /** Each with the action that cancels it. */
+    private final Map<InFlightFetch, Runnable> calls = new LinkedHashMap<>();
+
     private final Map<FetchRoute, FetchSession> sessions = new LinkedHashMap<>();
 
     /** Sequence number of the latest fetch on each route. */
@@ -74,13 +75,13 @@ final class FetchSender {
     }
 
     List<InFlightFetch> inFlight() {
-        return List.copyOf(calls);
+        return List.copyOf(calls.keySet());
     }
 
-    /** Ends the session of an overdue request, and frees the request's share of the budget. */
+    /** Cancels an overdue request, ends its session and frees its share of the budget. */
     void abandon(InFlightFetch call) {
         call.session().end();
-        calls.remove(call);
+        Objects.requireNonNull(calls.remove(call)).run();
     }
 
     /** Must be called after a change of the assignment or the metadata. */
@@ -133,15 +134,22 @@ final class FetchSender {
         }
     }
 
-    /** Does nothing if the broker's request slots or the memory budget are exhausted. */
-    private void send(FetchSession session, List<AssignedPartition> partitions, int maxBytes, long nowMs) {
+    /** Does nothing if the broker's request slots, its transfer window or the memory budget are exhausted. */
+    private void send(FetchSession session, List<AssignedPartition> partitions, int limitBytes, long nowMs) {
         String endpoint = session.route().endpoint();
+        ClientNetwork.Route route = context.calls().network().route(endpoint);
+        int windowBytes = context.calls().connection(route).window().bytes();
+        int maxBytes = Math.min(limitBytes, Math.max(windowBytes, context.settings().fetchMinBytes()));
+        int partitionBytes =
+                Math.min(maxBytes, context.settings().partitionFetchBytes(assigned.all().size()));
+        long backlogBytes = Math.min(
+                maxBytes, partitionBytes * partitions.stream().filter(AssignedPartition::hasBacklog).count());
         int competing = session.isEstablished()
                 ? 0
-                : (int) calls.stream()
+                : (int) calls.keySet().stream()
                         .filter(call -> call.endpoint().equals(endpoint))
                         .count();
-        if (competing >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes)) {
+        if (competing >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes) || !fitsWindow(route, backlogBytes, windowBytes)) {
             return;
         }
         // Shorten each additional long poll, so that idle partitions cannot occupy every request slot.
@@ -157,23 +165,19 @@ final class FetchSender {
                     .setTarget(PartitionMessages.toProto(partition.partition()))
                     .setTopicId(partition.topicId())
                     .setOffset(partition.nextFetchOffset())
-                    .setMaxBytes(Math.min(
-                            maxBytes,
-                            context.settings()
-                                    .partitionFetchBytes(assigned.all().size()))));
+                    .setMaxBytes(partitionBytes));
         }
         if (partitions.size() == MAX_REQUEST_PARTITIONS) {
             // Partitions that find no free request slot go first next time.
             partitions.forEach(assigned::moveToEnd);
         }
-        InFlightFetch call = new InFlightFetch(session, session.stamp(request), nowMs, maxWaitMs, maxBytes);
-        calls.add(call);
+        InFlightFetch call = new InFlightFetch(session, route, session.stamp(request), nowMs, maxWaitMs, maxBytes, backlogBytes);
         lastFetches.put(session.route(), ++fetches);
         long timeoutMs = maxWaitMs + context.settings().requestTimeoutMs();
-        context.calls().start(endpoint, method, request.build(), timeoutMs, outcome -> {
+        calls.put(call, context.calls().start(route, method, request.build(), timeoutMs, outcome -> {
             calls.remove(call);
             receiver.accept(call, outcome);
-        });
+        }));
     }
 
     private FetchSession session(FetchRoute route) {
@@ -198,9 +202,21 @@ final class FetchSender {
         return request;
     }
 
+    /** Always allows long polls, and one fetch of a backlog. */
+    private boolean fitsWindow(ClientNetwork.Route route, long backlogBytes, int windowBytes) {
+        if (backlogBytes == 0) {
+            return true;
+        }
+        long usedBytes = calls.keySet().stream()
+                .filter(call -> call.route().equals(route))
+                .mapToLong(InFlightFetch::backlogBytes)
+                .sum();
+        return usedBytes == 0 || usedBytes + backlogBytes <= windowBytes;
+    }
+
     /** Always allows one fetch if nothing is buffered or in flight, so that a small budget still makes progress. */
     private boolean fitsBudget(int maxBytes) {
-        long usedBytes = calls.stream().mapToLong(InFlightFetch::maxBytes).sum();
+        long usedBytes = calls.keySet().stream().mapToLong(InFlightFetch::maxBytes).sum();
         for (AssignedPartition partition : assigned.active()) {
             // Paused partitions may hold their buffers indefinitely, so they do not count.
             usedBytes += partition.isReadable() ? partition.cursor().bufferedBytes() : 0;
@@ -221,7 +237,7 @@ final class FetchSender {
             FetchRequest.Builder request = request(session.route());
             request.getSessionBuilder().setId(session.id()).setEpoch(CLOSING_EPOCH);
             direct.start(
-                    session.route().endpoint(),
+                    direct.network().route(session.route().endpoint()),
                     method,
                     request.build(),
                     CLOSE_TIMEOUT_MS,

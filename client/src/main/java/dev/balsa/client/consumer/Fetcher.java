@@ -5,8 +5,10 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.CorruptRecordException;
 import dev.balsa.client.InvalidTopicException;
 import dev.balsa.client.IsolationLevel;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.FetchSession.Member;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.net.Timeouts;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,9 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Fetcher {
     private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
-
-    /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
-    private static final long SLOW_RESPONSE_MS = 500;
 
     /** A follower whose response is this overdue is replaced by the leader. */
     private static final long SLOW_FOLLOWER_MS = 2_000;
@@ -103,6 +103,7 @@ final class Fetcher {
             }
             Leader leader = context.metadata().leader(partition.partition());
             if (leader == null) {
+                context.stalls().onStalled(partition.partition(), null, context.refresher().lastFailure(), nowMs);
                 context.refresher().requestUpdate(nowMs);
             } else if (partition.mayFetchFrom(leader.epoch(), nowMs)) {
                 FetchRoute route = context.settings().rack().isEmpty()
@@ -129,6 +130,7 @@ final class Fetcher {
             String topic = partition.partition().topic();
             partition.bindTopic(context.metadata().topicId(topic));
             if (partition.topicId().isEmpty()) {
+                context.stalls().onStalled(partition.partition(), null, context.refresher().lastFailure(), nowMs);
                 try {
                     TopicNames.check(topic);
                     context.refresher().requestUpdate(nowMs);
@@ -179,14 +181,18 @@ final class Fetcher {
 
     /** Refreshes metadata for an overdue fetch and detaches partitions that have a newer leader. */
     private long checkOverdue(InFlightFetch call, long nowMs) {
-        if (call.overdueMs(nowMs) < SLOW_RESPONSE_MS) {
-            return nowMs + SLOW_RESPONSE_MS - call.overdueMs(nowMs);
+        if (call.overdueMs(nowMs) < Connection.OVERDUE_MS) {
+            return nowMs + Connection.OVERDUE_MS - call.overdueMs(nowMs);
+        }
+        if (context.calls().connection(call.route()).isReceiving()) {
+            return nowMs + Connection.OVERDUE_MS;
         }
         context.refresher().deprioritize(call.endpoint(), nowMs);
         context.refresher().requestUpdate(nowMs);
         FetchSession session = call.session();
         boolean hasFollower = false;
         for (Member member : session.members()) {
+            context.stalls().onStalled(member.partition().partition(), call.endpoint(), null, nowMs);
             Leader leader = context.metadata().leader(member.partition().partition());
             if (member.partition().replica().isFollower()) {
                 hasFollower = true;
@@ -200,7 +206,7 @@ final class Fetcher {
             // The response may be waiting in the inbox for a busy application.
             inbox.execute(() -> leaveFollower(call));
         }
-        return nowMs + SLOW_RESPONSE_MS;
+        return nowMs + Connection.OVERDUE_MS;
     }
 
     private void leaveFollower(InFlightFetch call) {
@@ -237,6 +243,9 @@ final class Fetcher {
         FetchSession session = call.session();
         long sizeBytes = 0;
         boolean advanced = false;
+        if (!context.stalls().subjects().isEmpty()) {
+            reportProgress(call, result, nowMs);
+        }
         for (FetchedBatches fetched : result.partitions()) {
             sizeBytes += fetched.partition().getSerializedSize();
             Member member =
@@ -248,6 +257,7 @@ final class Fetcher {
                 BrokerFailure failure = fetched.partition().hasError()
                         ? BrokerFailure.of(fetched.partition().getError())
                         : BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result");
+                context.calls().network().onFailure(call.route(), failure);
                 onFailure(session, member, failure, nowMs);
             } else if (data.hasPreferredReadReplica()) {
                 onRedirect(session, member.partition(), data.getPreferredReadReplica(), nowMs);
@@ -257,6 +267,21 @@ final class Fetcher {
         }
         session.onResponse(call.sequence(), result.sessionId(), advanced);
         context.metrics().recordFetch(sizeBytes, call.elapsedMs(nowMs));
+    }
+
+    /** Includes the idle partitions, which an incremental response omits. */
+    private void reportProgress(InFlightFetch call, FetchResult result, long nowMs) {
+        Set<TopicPartition> failed = result.partitions().stream()
+                .filter(fetched -> !fetched.partition().hasData())
+                .map(fetched -> PartitionMessages.fromProto(fetched.partition().getTarget()))
+                .collect(Collectors.toSet());
+        for (Object subject : context.stalls().subjects()) {
+            if (subject instanceof TopicPartition partition
+                    && !failed.contains(partition)
+                    && call.session().find(partition, call.sequence()) != null) {
+                context.stalls().onProgress(partition, nowMs);
+            }
+        }
     }
 
     private void onRedirect(FetchSession session, AssignedPartition partition, int brokerId, long nowMs) {
@@ -328,6 +353,7 @@ final class Fetcher {
         if (failure.reason() == Reason.REASON_UNKNOWN_TOPIC) {
             partition.rejectTopic();
         }
+        context.stalls().onStalled(partition.partition(), session.route().endpoint(), failure, nowMs);
         Leader hint = failure.hint();
         if (hint != null) {
             context.metadata().updateLeader(partition.partition(), hint);

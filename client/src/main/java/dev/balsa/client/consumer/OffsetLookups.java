@@ -3,8 +3,10 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
+import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ListOffsetsPartition;
@@ -48,10 +50,12 @@ final class OffsetLookups {
     }
 
     private final ConsumerContext context;
+    private final UnaryCalls calls;
     private final List<Lookup> pending = new ArrayList<>();
     private @Nullable BrokerFailure lastFailure;
 
-    OffsetLookups(ConsumerContext context) {
+    OffsetLookups(ConsumerContext context, UnaryCalls calls) {
+        this.calls = calls;
         this.context = context;
     }
 
@@ -83,6 +87,7 @@ final class OffsetLookups {
             if (lookup.notBeforeMs > nowMs) {
                 nextMs = Math.min(nextMs, lookup.notBeforeMs);
             } else if (leader == null) {
+                context.stalls().onStalled(lookup.partition, null, context.refresher().lastFailure(), nowMs);
                 context.refresher().requestUpdate(nowMs);
                 BrokerFailure denial = context.metadata().denial(lookup.partition.topic());
                 if (denial != null) {
@@ -108,23 +113,25 @@ final class OffsetLookups {
             lookup.inFlight = true;
             request.addPartitions(lookup.query);
         }
-        context.calls()
-                .start(
-                        endpoint,
+        ClientNetwork.Route route = calls.network().route(endpoint);
+        calls.start(route,
                         FetchServiceGrpc.getListOffsetsMethod(),
                         request.build(),
                         context.settings().requestTimeoutMs(),
-                        outcome -> onResponse(endpoint, lookups, outcome, nowMs));
+                        outcome -> onResponse(route, lookups, outcome, nowMs));
     }
 
     private void onResponse(
-            String endpoint, List<Lookup> lookups, Outcome<ListOffsetsResponse> outcome, long sentAtMs) {
+            ClientNetwork.Route route, List<Lookup> lookups, Outcome<ListOffsetsResponse> outcome, long sentAtMs) {
         lookups.forEach(lookup -> lookup.inFlight = false);
         if (outcome instanceof Outcome.Failed<ListOffsetsResponse> failed) {
-            context.refresher().deprioritize(endpoint, sentAtMs);
+            context.refresher().deprioritize(route.endpoint(), sentAtMs);
             lookups.forEach(lookup -> onFailure(lookup, failed.failure()));
         } else if (outcome instanceof Outcome.Success<ListOffsetsResponse> response) {
             List<ListedOffset> offsets = response.value().getOffsetsList();
+            offsets.stream()
+                    .filter(ListedOffset::hasError)
+                    .forEach(listed -> calls.network().onFailure(route, BrokerFailure.of(listed.getError())));
             for (int i = 0; i < lookups.size(); i++) {
                 onResponse(lookups.get(i), i < offsets.size() ? offsets.get(i) : ListedOffset.getDefaultInstance());
             }
@@ -134,6 +141,7 @@ final class OffsetLookups {
     private void onResponse(Lookup lookup, ListedOffset listed) {
         switch (listed.getOutcomeCase()) {
             case OFFSET -> {
+                context.stalls().onProgress(lookup.partition, context.clock().nowMs());
                 if (pending.remove(lookup)) {
                     lookup.receiver.onOffset(listed);
                 }
@@ -160,6 +168,8 @@ final class OffsetLookups {
             lookup.receiver.onUnknownTopic();
         }
         long nowMs = context.clock().nowMs();
+        Leader leader = context.metadata().leader(lookup.partition);
+        context.stalls().onStalled(lookup.partition, leader == null ? null : leader.endpoint(), failure, nowMs);
         Leader hint = failure.hint();
         boolean leaderChanged = hint != null && context.metadata().updateLeader(lookup.partition, hint);
         lookup.failures++;

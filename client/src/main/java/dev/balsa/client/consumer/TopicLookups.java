@@ -148,6 +148,7 @@ final class TopicLookups implements ConsumerEventLoop.Task {
             lookup.response = response.value();
         } else if (outcome instanceof Outcome.Failed<GetMetadataResponse> failed) {
             lookup.lastFailure = failed.failure();
+            calls.network().tryAnotherBrokerAt(endpoint);
             lookup.notBeforeMs = context.clock().nowMs() + context.backoff().delayMs(++lookup.failures);
         }
     }

@@ -23,6 +23,11 @@ public final class CoordinatorCache {
         return known != null && (known.epoch() > unreachableEpoch || nowMs >= unreachableUntilMs) ? known : null;
     }
 
+    /** Returns the last known address, or null. */
+    synchronized @Nullable String endpoint() {
+        return known == null ? null : known.endpoint();
+    }
+
     /** Returns the end of the backoff; in the past if there is none. */
     synchronized long unreachableUntilMs() {
         return known == null || known.epoch() > unreachableEpoch ? Long.MIN_VALUE : unreachableUntilMs;

@@ -1,7 +1,9 @@
 package dev.balsa.client.group;
 
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Leader;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.Backoff;
@@ -12,14 +14,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends requests to a group or transaction coordinator, rediscovering it when it moves or stops responding. Confined to
  * one thread, which also receives the results.
  */
 public final class CoordinatorCalls {
-    /** A response this overdue triggers rediscovery, since the coordinator may have stalled. */
-    private static final long SLOW_RESPONSE_MS = 500;
+    private static final Logger LOG = LoggerFactory.getLogger(CoordinatorCalls.class);
 
     /** The policy for retriable errors. */
     public enum Retry {
@@ -36,6 +39,7 @@ public final class CoordinatorCalls {
     private final Backoff backoff;
     private final long requestTimeoutMs;
     private final List<PendingCall<?, ?>> pending = new ArrayList<>();
+    private final StallLog stalls = new StallLog(LOG);
 
     /**
      * @param calls must deliver results on the owner thread
@@ -142,12 +146,13 @@ public final class CoordinatorCalls {
         }
         Leader leader = coordinator.reachable(nowMs);
         if (leader == null) {
+            stalls.onStalled(key.subject(), coordinator.endpoint(), finder.lastFailure(), nowMs);
             finder.requestLookup();
             long retryAtMs = coordinator.unreachableUntilMs();
             return retryAtMs > nowMs ? Math.min(call.deadlineMs, retryAtMs) : call.deadlineMs;
         }
         send(call, leader, nowMs);
-        return Math.min(call.deadlineMs, nowMs + call.holdMs + SLOW_RESPONSE_MS);
+        return Math.min(call.deadlineMs, nowMs + call.holdMs + Connection.OVERDUE_MS);
     }
 
     private <Q, R> void send(PendingCall<Q, R> call, Leader leader, long nowMs) {
@@ -155,7 +160,11 @@ public final class CoordinatorCalls {
         call.sentAtMs = nowMs;
         int attempt = ++call.attempts;
         long timeoutMs = Math.min(call.deadlineMs - nowMs, call.holdMs + requestTimeoutMs);
-        calls.start(leader.endpoint(), call.method, call.request, timeoutMs, outcome -> {
+        if (calls.network().isUnreachable(leader.endpoint())) {
+            // A forwarded call would not reveal a new coordinator.
+            finder.requestLookup();
+        }
+        calls.start(calls.network().route(leader.endpoint()), call.method, call.request, timeoutMs, outcome -> {
             if (call.attempts == attempt && call.sentTo != null && pending.contains(call)) {
                 onResponse(call, leader, outcome);
             }
@@ -164,7 +173,7 @@ public final class CoordinatorCalls {
 
     /** Abandons an overdue request once a newer coordinator is known. */
     private <Q, R> long checkOverdue(PendingCall<Q, R> call, Leader sentTo, long nowMs) {
-        long suspectMs = call.sentAtMs + call.holdMs + SLOW_RESPONSE_MS;
+        long suspectMs = call.sentAtMs + call.holdMs + Connection.OVERDUE_MS;
         if (nowMs < suspectMs) {
             return suspectMs;
         }
@@ -178,14 +187,16 @@ public final class CoordinatorCalls {
                     nowMs);
             return nowMs;
         }
+        stalls.onStalled(key.subject(), sentTo.endpoint(), null, nowMs);
         finder.requestLookup();
-        return nowMs + SLOW_RESPONSE_MS;
+        return nowMs + Connection.OVERDUE_MS;
     }
 
     private <Q, R> void onResponse(PendingCall<Q, R> call, Leader leader, Outcome<R> outcome) {
         if (outcome instanceof Outcome.Failed<R> failure) {
             onFailure(call, leader, failure.failure(), call.sentAtMs);
         } else {
+            stalls.onProgress(key.subject(), call.sentAtMs);
             complete(call, outcome);
         }
     }
@@ -195,6 +206,7 @@ public final class CoordinatorCalls {
         call.failures++;
         call.lastFailure = failure;
         if (failure.isRetriable()) {
+            stalls.onStalled(key.subject(), leader.endpoint(), failure, nowMs);
             Leader hint = failure.hint();
             boolean coordinatorChanged = (hint != null && coordinator.update(hint)) || coordinator.isSuperseded(leader);
             if (!coordinatorChanged) {

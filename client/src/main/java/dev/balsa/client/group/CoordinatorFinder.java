@@ -126,6 +126,7 @@ final class CoordinatorFinder {
         notBeforeMs = Math.min(notBeforeMs, sentAtMs + backoffMs());
         if (outcome instanceof Outcome.Failed<FindCoordinatorResponse> failed) {
             lastFailure = failed.failure();
+            calls.network().tryAnotherBrokerAt(endpoint);
             // A transport error may come from one wrong address among the bootstrap servers.
             if (!failed.failure().isRetriable() && !failed.failure().isTransport()) {
                 rejection = failed.failure();
@@ -139,6 +140,7 @@ final class CoordinatorFinder {
             }
             LeaderHint hint = response.value().getCoordinator();
             if (hint.getLeaderId() < 0 || hint.getEndpoint().isEmpty()) {
+                calls.network().tryAnotherBrokerAt(endpoint);
                 return;
             }
             lastFailure = null;

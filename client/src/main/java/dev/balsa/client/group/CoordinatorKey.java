@@ -14,6 +14,9 @@ public sealed interface CoordinatorKey {
     /** Names the coordinator in error messages. */
     String role();
 
+    /** Names the group or transactional id in the log. */
+    String subject();
+
     /** Asks one broker for the coordinator. */
     void find(UnaryCalls calls, String endpoint, long timeoutMs, UnaryCalls.Receiver<FindCoordinatorResponse> receiver);
 
@@ -22,6 +25,11 @@ public sealed interface CoordinatorKey {
         @Override
         public String role() {
             return "the group's coordinator";
+        }
+
+        @Override
+        public String subject() {
+            return "group " + id;
         }
 
         @Override
@@ -41,6 +49,11 @@ public sealed interface CoordinatorKey {
         @Override
         public String role() {
             return "the transaction coordinator";
+        }
+
+        @Override
+        public String subject() {
+            return "transactional id " + id;
         }
 
         @Override

@@ -139,6 +139,15 @@ public record BrokerFailure(
         return isTransport() && code == Status.Code.UNAVAILABLE;
     }
 
+    /** Returns whether the request found no working leader in time, so that another route may help. */
+    public boolean isUnavailable() {
+        return switch (reason) {
+            case REASON_NOT_LEADER, REASON_NOT_COORDINATOR -> true;
+            case REASON_UNSTABLE_OFFSET, REASON_OBJECT_STORE_UNAVAILABLE -> false;
+            default -> code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
+        };
+    }
+
     /** Returns whether the client and the broker failed to establish each other's identity. */
     public boolean isAuthentication() {
         return code == Status.Code.UNAUTHENTICATED;

@@ -36,6 +36,9 @@ public final class MetadataRefresher {
     private static final int FAST_ATTEMPTS = 40;
 
     private static final long QUIET_MS = 5_000;
+    private static final long MAX_AGE_WHILE_FORWARDING_MS = 5_000;
+    /** A broker that reports no change this many times in a row may be out of date. */
+    private static final int ATTEMPTS_PER_BROKER = 4;
 
     private final UnaryCalls calls;
     private final MetadataCache cache;
@@ -146,7 +149,9 @@ public final class MetadataRefresher {
             // An empty list would ask for every topic of the cluster.
             return Long.MAX_VALUE;
         }
-        if (!updateRequested && nowMs - refreshedAtMs >= maxAgeMs) {
+        long ageMs = nowMs - refreshedAtMs;
+        if (!updateRequested
+                && (ageMs >= maxAgeMs || (ageMs >= MAX_AGE_WHILE_FORWARDING_MS && calls.network().takeForwarded()))) {
             requestUpdate(nowMs);
         }
         if (updateRequested && inFlight.size() < MAX_CALLS) {
@@ -193,7 +198,9 @@ public final class MetadataRefresher {
         List<String> best = new ArrayList<>();
         long oldest = Long.MAX_VALUE;
         for (String candidate : candidates) {
-            long at = failedAtMs.getOrDefault(candidate, Long.MIN_VALUE);
+            long at = calls.network().isUnreachable(candidate)
+                    ? Long.MAX_VALUE
+                    : failedAtMs.getOrDefault(candidate, Long.MIN_VALUE);
             if (at < oldest) {
                 best.clear();
                 oldest = at;
@@ -217,14 +224,18 @@ public final class MetadataRefresher {
             }
             deprioritize(endpoint, sentAtMs);
             // Fail over immediately; back off only when all brokers have failed.
-            notBeforeMs = failedAtMs.keySet().containsAll(brokers()) ? sentAtMs + backoffMs() : sentAtMs;
+            notBeforeMs = brokers().stream().allMatch(this::hasFailed) ? sentAtMs + backoffMs() : sentAtMs;
             consecutiveAttempts++;
         }
     }
 
+    private boolean hasFailed(String endpoint) {
+        return failedAtMs.containsKey(endpoint) || calls.network().isUnreachable(endpoint);
+    }
+
     /** Returns the candidate brokers, live ones first. */
     public Set<String> brokers() {
-        Set<String> all = new LinkedHashSet<>(cache.endpoints());
+        Set<String> all = new LinkedHashSet<>(calls.network().isSingleAddress() ? bootstrap : cache.endpoints());
         if (rebootstrap || all.isEmpty()) {
             all.addAll(bootstrap);
         }
@@ -237,13 +248,26 @@ public final class MetadataRefresher {
         failedSinceResponse.clear();
         failedAtMs.remove(endpoint);
         Set<TopicPartition> changed = cache.update(response);
+        calls.network().onDiscovered(cache.endpoints());
         consecutiveAttempts = changed.isEmpty() ? consecutiveAttempts + 1 : 0;
+        if (lacksLeader(response)) {
+            deprioritize(endpoint, sentAtMs);
+            calls.network().tryAnotherBrokerAt(endpoint);
+        } else if (changed.isEmpty() && consecutiveAttempts % ATTEMPTS_PER_BROKER == 0) {
+            deprioritize(endpoint, sentAtMs);
+        }
         refreshedAtMs = Math.max(refreshedAtMs, sentAtMs);
         notBeforeMs = Math.max(notBeforeMs, sentAtMs + backoffMs());
         if (requestedAtMs <= sentAtMs) {
             updateRequested = false;
         }
         onChange.accept(changed);
+    }
+
+    private static boolean lacksLeader(GetMetadataResponse response) {
+        return response.getTopicsList().stream()
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .anyMatch(partition -> !partition.hasLeader() || partition.getLeader().getLeaderId() < 0);
     }
 
     private long backoffMs() {

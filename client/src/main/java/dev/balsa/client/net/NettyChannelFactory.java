@@ -49,7 +49,8 @@ public final class NettyChannelFactory implements ChannelFactory {
             false);
 
     private static final long KEEPALIVE_TIME_SECONDS = 20;
-    private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
+    /** A ping may wait behind data on a slow link. Probes detect failures much sooner. */
+    private static final long KEEPALIVE_TIMEOUT_SECONDS = 120;
 
     /**
      * By default Netty samples one buffer in 128, at two stack traces each. That is needless here, since no buffer

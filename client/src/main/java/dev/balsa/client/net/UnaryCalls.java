@@ -1,13 +1,12 @@
 package dev.balsa.client.net;
 
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
+import dev.balsa.proto.v1.Reason;
+import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Asynchronous unary RPCs whose results are delivered through an executor, usually an {@link Inbox}. */
@@ -43,33 +42,67 @@ public final class UnaryCalls {
         void onComplete(Outcome<R> outcome);
     }
 
-    /** Starts a call without blocking. It completes within {@code timeoutMs}. */
-    public <Q, R> void start(
+    public ClientNetwork network() {
+        return channels.network();
+    }
+
+    public Connection connection(ClientNetwork.Route route) {
+        return channels.get(route.endpoint());
+    }
+
+    /**
+     * Starts a call to a leader or coordinator. The caller reports errors within the response to {@link
+     * ClientNetwork#onFailure}.
+     *
+     * @return cancels the call
+     */
+    public <Q, R> Runnable start(
+            ClientNetwork.Route route, MethodDescriptor<Q, R> method, Q request, long timeoutMs, Receiver<R> receiver) {
+        if (!route.isForwarded()) {
+            return start(route.endpoint(), method, request, timeoutMs, receiver);
+        }
+        if (Forwarding.needsSession(request)) {
+            Reason reason = Reason.REASON_FETCH_SESSION_NOT_FOUND;
+            String message = route.leader() + " is unreachable";
+            return fail(new BrokerFailure(reason, Status.Code.NOT_FOUND, message, true, null, 0), receiver);
+        }
+        return start(route.endpoint(), method, Forwarding.allow(request), timeoutMs, outcome -> {
+            if (outcome instanceof Outcome.Failed<R> failed) {
+                network().onFailure(route, failed.failure());
+            }
+            receiver.onComplete(outcome);
+        });
+    }
+
+    /**
+     * Starts a call without blocking.
+     *
+     * @param timeoutMs see {@link Connection#newCall}
+     * @return cancels the call, which then fails
+     */
+    public <Q, R> Runnable start(
             String endpoint, MethodDescriptor<Q, R> method, Q request, long timeoutMs, Receiver<R> receiver) {
-        ManagedChannel channel;
+        ClientCall<Q, R> call;
         try {
-            channel = channels.get(endpoint);
+            call = channels.get(endpoint).newCall(method, request, timeoutMs);
         } catch (IllegalArgumentException e) {
             // A broker advertised a malformed address.
-            BrokerFailure failure =
-                    BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage());
-            owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));
-            return;
+            return fail(BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage()), receiver);
         }
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(Math.max(1, timeoutMs), TimeUnit.MILLISECONDS);
-        ClientCalls.asyncUnaryCall(
-                channel.newCall(method, options), request, new ResponseObserver<>(endpoint, channel, receiver));
+        ClientCalls.asyncUnaryCall(call, request, new ResponseObserver<>(receiver));
+        return () -> call.cancel("no response from " + endpoint, null);
+    }
+
+    private <R> Runnable fail(BrokerFailure failure, Receiver<R> receiver) {
+        owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));
+        return () -> {};
     }
 
     private final class ResponseObserver<R> implements StreamObserver<R> {
-        private final String endpoint;
-        private final ManagedChannel channel;
         private final Receiver<R> receiver;
         private @Nullable R response;
 
-        ResponseObserver(String endpoint, ManagedChannel channel, Receiver<R> receiver) {
-            this.endpoint = endpoint;
-            this.channel = channel;
+        ResponseObserver(Receiver<R> receiver) {
             this.receiver = receiver;
         }
 
@@ -81,9 +114,6 @@ public final class UnaryCalls {
         @Override
         public void onError(Throwable error) {
             BrokerFailure failure = BrokerFailure.of(error);
-            if (failure.needsNewConnection()) {
-                channels.discard(endpoint, channel);
-            }
             owner.execute(() -> receiver.onComplete(new Outcome.Failed<>(failure)));
         }
 

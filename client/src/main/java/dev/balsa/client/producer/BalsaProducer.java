@@ -11,10 +11,10 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.consumer.ConsumerGroupMetadata;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.net.BootstrapServers;
-import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
@@ -63,8 +63,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
     private final ProducerMetrics metrics = new ProducerMetrics();
     private final MemoryBudget budget;
     private final BatchAccumulator accumulator;
-    private final BrokerChannels dataChannels;
-    private final BrokerChannels controlChannels;
+    private final ClientNetwork network;
     private final Sender sender;
     private final SenderThread thread;
     private final ConditionalAppends appends;
@@ -130,16 +129,15 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 new BatchSize(settings.batchBytes(), settings.maxRequestBytes()), clock, budget, metrics, inbox::wake);
         this.sticky =
                 new StickyPartitioner(settings.batchBytes(), topic -> partition -> load(topic, partition), random);
-        this.dataChannels = new BrokerChannels(channelFactory.servedBy(sockets));
-        this.controlChannels = new BrokerChannels(channelFactory);
+        this.network = ClientNetwork.of(values, channelFactory, clock, inbox);
         String name = settings.clientId().isEmpty() ? "producer-" + COUNTER.incrementAndGet() : settings.clientId();
         this.sender = new Sender(
                 settings,
                 clock,
                 random,
                 inbox,
-                dataChannels,
-                controlChannels,
+                network.newChannels(sockets),
+                network.newChannels(),
                 metadata,
                 accumulator,
                 budget,
@@ -148,7 +146,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         this.transactions = sender.newTransactionCalls();
         this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::onSenderStopped);
         this.topics = new TopicLookup(sender, metadata, clock, metrics, settings.maxBlockMs());
-        this.appends = new ConditionalAppends(settings, sender, metadata, controlChannels, clock, random);
+        this.appends = new ConditionalAppends(settings, sender, metadata, network.newChannels(), clock, random);
         accumulator.completedBy(thread.thread());
         thread.start();
     }
@@ -156,8 +154,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
     private void onSenderStopped() {
         budget.close();
         metadata.close();
-        dataChannels.close();
-        controlChannels.close();
+        network.close();
         appends.close();
     }
 

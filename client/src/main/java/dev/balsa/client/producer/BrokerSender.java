@@ -4,6 +4,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.producer.BatchOutcome.Result;
@@ -16,7 +18,6 @@ import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import dev.balsa.proto.v1.TimestampType;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,8 +38,10 @@ import org.slf4j.LoggerFactory;
 final class BrokerSender implements ProduceStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSender.class);
 
-    /** Target request size; larger requests cost more than they save. */
-    private static final int TARGET_REQUEST_BYTES = 512 << 10;
+    /** Bounds of the target request size; larger requests cost more than they save. */
+    private static final int MAX_TARGET_BYTES = 512 << 10;
+
+    private static final int MIN_TARGET_BYTES = 64 << 10;
 
     /** Per request. The broker's deduplication window covers this many for every in-flight request. */
     private static final int MAX_BATCHES_PER_PARTITION = 4;
@@ -50,9 +53,6 @@ final class BrokerSender implements ProduceStream.Listener {
     /** Weight of the latest sample in the moving average of response latency. */
     private static final double EWMA_WEIGHT = 0.125;
 
-    /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
-    private static final long SLOW_RESPONSE_MS = 500;
-
     private final String endpoint;
     private final BrokerChannels channels;
     private final Inbox inbox;
@@ -63,7 +63,6 @@ final class BrokerSender implements ProduceStream.Listener {
     private final Set<PartitionSender> awaitingBudget = new LinkedHashSet<>();
     private final RetryBudget retryBudget;
 
-    private @Nullable ManagedChannel channel;
     private @Nullable ProduceStream stream;
     private boolean firstMessage;
     private long nextCorrelationId;
@@ -71,6 +70,10 @@ final class BrokerSender implements ProduceStream.Listener {
     private long retryAtMs;
     private long lastActivityMs;
     private double averageLatencyMs;
+    /** When the oldest request got its turn. On a slow link, it has waited behind the earlier ones until then. */
+    private long oldestSinceMs;
+
+    private boolean forwardingFailed;
 
     BrokerSender(String endpoint, BrokerChannels channels, Inbox inbox, SenderContext context) {
         this.endpoint = endpoint;
@@ -114,6 +117,14 @@ final class BrokerSender implements ProduceStream.Listener {
         while (!queue.isEmpty()) {
             if (countInFlight(nowMs) >= context.settings().maxInFlight()) {
                 return nextStallMs(nowMs);
+            }
+            if (stream != null && (forwardingFailed || !stream.route().equals(channels.network().route(endpoint)))) {
+                if (!requests.values().stream().allMatch(SentRequest::isDone)) {
+                    // Batches on a second stream could overtake these.
+                    break;
+                }
+                stream.cancel("the route has changed");
+                stream = null;
             }
             if (stream == null) {
                 if (nowMs < retryAtMs) {
@@ -159,19 +170,21 @@ final class BrokerSender implements ProduceStream.Listener {
     }
 
     private void open(long nowMs) {
+        ClientNetwork.Route route = channels.network().route(endpoint);
         try {
-            channel = channels.get(endpoint);
+            stream = ProduceStream.open(route, channels.get(route.endpoint()), inbox, this);
         } catch (IllegalArgumentException e) {
             onUnreachable(BrokerFailure.ofClient(Status.Code.UNAVAILABLE, "cannot connect: " + e.getMessage()), nowMs);
             return;
         }
         lastActivityMs = nowMs;
         firstMessage = true;
-        stream = ProduceStream.open(channel, inbox, this);
+        forwardingFailed = false;
     }
 
     private void sendOne(ProduceStream target, long nowMs) {
-        List<Slot> slots = drainBatches(nowMs);
+        int targetBytes = Math.min(MAX_TARGET_BYTES, target.connection().window().bytes() / 2);
+        List<Slot> slots = drainBatches(Math.max(MIN_TARGET_BYTES, targetBytes), nowMs);
         if (slots.isEmpty()) {
             return;
         }
@@ -182,7 +195,7 @@ final class BrokerSender implements ProduceStream.Listener {
                 // Slightly below the client timeout, so that the broker's more specific error arrives first.
                 .setTimeoutMs((int) Math.max(1, context.settings().requestTimeoutMs() * 9 / 10));
         if (firstMessage) {
-            message.setClusterId(context.coordination().clusterId());
+            message.setClusterId(context.coordination().clusterId()).setForward(target.route().isForwarded());
             firstMessage = false;
         }
         if (requests.isEmpty()) {
@@ -191,15 +204,13 @@ final class BrokerSender implements ProduceStream.Listener {
         SentRequest request = new SentRequest(target, nowMs, slots);
         requests.put(nextCorrelationId, request);
         nextCorrelationId++;
-        long sizeBytes = 0;
         for (Slot slot : slots) {
-            sizeBytes += slot.batch().sizeBytes();
             context.metrics().recordSend(slot.batch(), nowMs);
             message.addWrites(write(slot));
             owners.add(slot.owner());
             slot.owner().onSent(slot.batch(), request, this);
         }
-        context.metrics().recordRequest(sizeBytes);
+        context.metrics().recordRequest(request.sizeBytes());
         target.send(message.build());
         for (Slot slot : slots) {
             slot.owner().evaluate(nowMs);
@@ -210,10 +221,10 @@ final class BrokerSender implements ProduceStream.Listener {
      * Takes one batch from each queued partition up to the target size, then fills up with further full batches. This
      * saves requests and keeps more data in flight when disks are slow.
      */
-    private List<Slot> drainBatches(long nowMs) {
+    private List<Slot> drainBatches(int targetBytes, long nowMs) {
         List<Slot> slots = new ArrayList<>();
         int sizeBytes = 0;
-        for (int rest = queue.size(); rest > 0 && sizeBytes < TARGET_REQUEST_BYTES; rest--) {
+        for (int rest = queue.size(); rest > 0 && sizeBytes < targetBytes; rest--) {
             PartitionSender partition = queue.removeFirst();
             if (!partition.leaveQueue(this)) {
                 continue;
@@ -227,7 +238,7 @@ final class BrokerSender implements ProduceStream.Listener {
         List<Slot> firsts = List.copyOf(slots);
         for (int batches = 1; batches < MAX_BATCHES_PER_PARTITION; batches++) {
             for (Slot first : firsts) {
-                if (sizeBytes < TARGET_REQUEST_BYTES) {
+                if (sizeBytes < targetBytes) {
                     sizeBytes = add(first.owner(), first.owner().takeAnotherFull(), slots, sizeBytes, nowMs);
                 }
             }
@@ -274,12 +285,21 @@ final class BrokerSender implements ProduceStream.Listener {
         List<@Nullable Slot> slots = new ArrayList<>(response.getResultsCount());
         for (IndexedWriteResult indexed : response.getResultsList()) {
             slots.add(request.take(indexed.getWriteIndex()));
+            if (from.route().isForwarded() && indexed.getResult().hasError()) {
+                BrokerFailure failure = BrokerFailure.of(indexed.getResult().getError());
+                channels.network().onFailure(from.route(), failure);
+                forwardingFailed |= failure.isUnavailable();
+            }
         }
         // Update metrics before completing batches, since a waiting thread may read them immediately.
         if (request.isDone()) {
             long elapsedMs = nowMs - request.sentAtMs();
             averageLatencyMs += EWMA_WEIGHT * (Math.min(elapsedMs, MAX_STALL_MS) - averageLatencyMs);
             context.metrics().recordResponse(elapsedMs);
+            request.onCompleted(nowMs);
+            if (request == oldestRequest()) {
+                oldestSinceMs = nowMs;
+            }
             requests.remove(response.getCorrelationId());
         }
         for (int i = 0; i < slots.size(); i++) {
@@ -325,9 +345,6 @@ final class BrokerSender implements ProduceStream.Listener {
             return;
         }
         long nowMs = context.clock().nowMs();
-        if (failure.needsNewConnection() && channel != null) {
-            channels.discard(endpoint, channel);
-        }
         if (failure.isAuthentication()) {
             // The refresh fails the producer if the other brokers reject it too.
             context.refresher().requestUpdate(nowMs);
@@ -341,11 +358,11 @@ final class BrokerSender implements ProduceStream.Listener {
     private void reset(BrokerFailure failure, long nowMs) {
         ProduceStream old = stream;
         stream = null;
-        channel = null;
         abandonRequests();
         List<PartitionSender> affected = List.copyOf(owners);
         owners.clear();
         if (old != null) {
+            channels.network().onFailure(old.route(), failure);
             onUnreachable(failure, nowMs);
             affected.forEach(partition -> partition.onStreamClosed(old, failure, nowMs));
         }
@@ -371,29 +388,32 @@ final class BrokerSender implements ProduceStream.Listener {
         int before = requests.size();
         requests.values().removeIf(SentRequest::isDone);
         context.metrics().recordAbandoned(before - requests.size());
-        if (requests.isEmpty() && (queue.isEmpty() || stream == null)) {
+        if (stream == null || (requests.isEmpty() && queue.isEmpty())) {
             return;
         }
+        Connection connection = stream.connection();
+        SentRequest oldest = oldestRequest();
+        long oldestBytes = oldest == null ? 0 : oldest.sizeBytes();
         long silentMs = nowMs - lastActivityMs;
-        if (silentMs >= SLOW_RESPONSE_MS) {
+        if (silentMs >= Connection.OVERDUE_MS) {
+            connection.onOverdue(oldestBytes);
             context.refresher().deprioritize(endpoint, nowMs);
             context.refresher().requestUpdate(nowMs);
         }
-        if (silentMs >= 2 * SLOW_RESPONSE_MS && owners.stream().anyMatch(PartitionSender::hasStaleInFlight)) {
+        if (silentMs >= 2 * Connection.OVERDUE_MS && owners.stream().anyMatch(PartitionSender::hasStaleInFlight)) {
             // The broker leads in a new epoch but ignores this stream: the connection is half-open after a reboot.
             abortStream("no response from " + endpoint + ", which leads in a new term", nowMs);
             return;
         }
-        long oldestMs = requests.values().stream()
-                .mapToLong(SentRequest::sentAtMs)
-                .findFirst()
-                .orElse(lastActivityMs);
-        if (nowMs - oldestMs >= context.settings().requestTimeoutMs()) {
-            abortStream(
-                    "no response from " + endpoint + " within "
-                            + context.settings().requestTimeoutMs() + " ms",
-                    nowMs);
+        long sinceMs = oldest == null ? lastActivityMs : Math.max(oldest.sentAtMs(), oldestSinceMs);
+        long timeoutMs = context.settings().requestTimeoutMs();
+        if (nowMs - sinceMs >= timeoutMs + connection.uploadTimeMs(oldestBytes)) {
+            abortStream("no response from " + endpoint + " within " + timeoutMs + " ms", nowMs);
         }
+    }
+
+    private @Nullable SentRequest oldestRequest() {
+        return requests.isEmpty() ? null : requests.values().iterator().next();
     }
 
     private void abortStream(String cause, long nowMs) {
@@ -402,9 +422,7 @@ final class BrokerSender implements ProduceStream.Listener {
             return;
         }
         silent.cancel(cause);
-        if (channel != null) {
-            channels.discard(endpoint, channel);
-        }
+        silent.connection().onTimeout();
         reset(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, cause), nowMs);
     }
 

@@ -8,6 +8,8 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.PartitionMessages;
@@ -32,6 +34,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -40,6 +43,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs conditional appends on their callers' threads, apart from the batches of {@code send}. Each append has a
@@ -47,6 +51,7 @@ import java.util.random.RandomGenerator;
  */
 final class ConditionalAppends {
     private static final int INITIAL_BYTES = 1024;
+    private static final long LEADER_CHECK_MS = 100;
 
     /**
      * @param topicId the id at the first append; the application's offsets mean nothing in a recreated topic
@@ -140,6 +145,7 @@ final class ConditionalAppends {
         private final long deadlineMs = clock.nowMs() + settings.deliveryTimeoutMs();
         private int failures;
         private boolean mayBeWritten;
+        private ClientNetwork.@Nullable Route route;
 
         Attempts(TopicPartition partition, String topicId) {
             this.partition = partition;
@@ -165,10 +171,12 @@ final class ConditionalAppends {
                 PartitionWriteResult result =
                         call(ProduceServiceGrpc.getProduceMethod(), request).getResults(0);
                 if (result.hasAppended()) {
+                    sender.stalls().onProgress(partition, clock.nowMs());
                     return result.getAppended().getLastOffset() + 1;
                 }
                 BrokerFailure failure = BrokerFailure.of(result.getError());
                 if (failure.reason() == Reason.REASON_END_OFFSET_MISMATCH) {
+                    sender.stalls().onProgress(partition, clock.nowMs());
                     long endOffset = Long.parseLong(result.getError().getMetadataOrThrow("end_offset"));
                     if (mayBeWritten && endOffset < write.getExpectedEndOffset()) {
                         throw new BalsaException(
@@ -182,6 +190,7 @@ final class ConditionalAppends {
                     throw new EndOffsetMismatchException(failure.message(), endOffset);
                 }
                 mayBeWritten |= !failure.definitelyNotWritten();
+                calls.network().onFailure(Objects.requireNonNull(route), failure);
                 backOff(failure);
             }
         }
@@ -196,19 +205,44 @@ final class ConditionalAppends {
                 }
                 BlockingQueue<Outcome<R>> response = new ArrayBlockingQueue<>(1);
                 long timeoutMs = Math.min(settings.requestTimeoutMs(), deadlineMs - clock.nowMs());
+                route = calls.network().route(leader.endpoint());
+                Runnable cancel;
                 try {
-                    calls.start(leader.endpoint(), method, request, timeoutMs, response::add);
+                    cancel = calls.start(route, method, request, timeoutMs, response::add);
                 } catch (IllegalStateException e) {
                     throw new BalsaException(
                             "CANCELLED", "the producer was closed during an append", false, !mayBeWritten, e);
                 }
-                Outcome<R> outcome = response.take();
+                Outcome<R> outcome = await(response, leader, cancel);
                 if (outcome instanceof Outcome.Success<R> success) {
                     return success.value();
                 }
                 // The reason of a failed call does not tell whether its write was started.
                 mayBeWritten |= request instanceof ProduceRequest;
                 backOff(((Outcome.Failed<R>) outcome).failure());
+            }
+        }
+
+        /** Looks for a newer leader while the call is overdue, and cancels it if there is one or time is up. */
+        private <R> Outcome<R> await(BlockingQueue<Outcome<R>> response, Leader called, Runnable cancel)
+                throws InterruptedException {
+            Outcome<R> outcome = response.poll(Connection.OVERDUE_MS, TimeUnit.MILLISECONDS);
+            if (outcome != null) {
+                return outcome;
+            }
+            sender.awaitTopic(partition.topic());
+            try {
+                while (outcome == null) {
+                    Leader leader = metadata.leader(partition);
+                    if (clock.nowMs() >= deadlineMs || (leader != null && leader.epoch() > called.epoch())) {
+                        cancel.run();
+                    }
+                    sender.stalls().onStalled(partition, called.endpoint(), null, clock.nowMs());
+                    outcome = response.poll(LEADER_CHECK_MS, TimeUnit.MILLISECONDS);
+                }
+                return outcome;
+            } finally {
+                sender.stopAwaitingTopic(partition.topic(), true);
             }
         }
 
@@ -228,6 +262,7 @@ final class ConditionalAppends {
                         !mayBeWritten,
                         null);
             }
+            sender.stalls().onStalled(partition, route == null ? null : route.leader(), failure, clock.nowMs());
             long delayMs = Math.max(failure.retryAfterMs(), backoff.delayMs(++failures));
             if (clock.nowMs() + delayMs >= deadlineMs) {
                 throw new ClientTimeoutException(

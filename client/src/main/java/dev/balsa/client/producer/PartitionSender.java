@@ -4,6 +4,7 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.ProducerIdentities.Identity;
@@ -272,6 +273,7 @@ final class PartitionSender {
         redirects = 0;
         lastFailure = null;
         sequence.onAcknowledged();
+        context.stalls().onProgress(partition, nowMs);
         // Complete batches in send order, even if the broker responds out of order.
         for (ProducerBatch first = inFlight.peekFirst(); first != null; first = inFlight.peekFirst()) {
             Result.Written done = first.written();
@@ -486,6 +488,16 @@ final class PartitionSender {
         context.accumulator().onComplete(batch);
     }
 
+    /** Reports a batch that has failed, or has waited for longer than it lingers. */
+    void reportStall(long nowMs) {
+        ProducerBatch oldest = inFlight.peekFirst();
+        long sinceMs = oldest == null ? queue.unsentSinceMs() : oldest.createdAtMs();
+        if (lastFailure != null || nowMs - Connection.OVERDUE_MS - context.settings().lingerMs() > sinceMs) {
+            Leader leader = context.metadata().leader(partition);
+            context.stalls().onStalled(partition, leader == null ? null : leader.endpoint(), cause(), nowMs);
+        }
+    }
+
     /** Fails the batches that have exceeded {@code delivery.timeout.ms}. */
     void expire(long nowMs) {
         long createdUpToMs = nowMs - context.settings().deliveryTimeoutMs();
@@ -517,12 +529,14 @@ final class PartitionSender {
         queue.publishOldestUnsent();
     }
 
-    private BalsaException timedOut(ProducerBatch batch) {
+    private @Nullable BrokerFailure cause() {
         BrokerFailure cause =
                 lastFailure != null ? lastFailure : context.refresher().lastFailure();
-        if (cause == null) {
-            cause = context.identities().lastFailure();
-        }
+        return cause != null ? cause : context.identities().lastFailure();
+    }
+
+    private BalsaException timedOut(ProducerBatch batch) {
+        BrokerFailure cause = cause();
         String outcome = batch.isOutcomeUnknown() ? "it is unknown whether it was written" : "it was not written";
         return new ClientTimeoutException(
                 "no acknowledgement for a batch of " + batch.recordCount() + " records to " + partition + " within "

@@ -1,12 +1,13 @@
 package dev.balsa.client.producer;
 
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
@@ -26,21 +27,33 @@ final class ProduceStream {
         void onClosed(ProduceStream stream, BrokerFailure failure);
     }
 
+    private final ClientNetwork.Route route;
+    private final Connection connection;
     private final Inbox inbox;
     private final Listener listener;
     private @Nullable ClientCallStreamObserver<ProduceStreamRequest> requests;
 
-    private ProduceStream(Inbox inbox, Listener listener) {
+    private ProduceStream(ClientNetwork.Route route, Connection connection, Inbox inbox, Listener listener) {
+        this.route = route;
+        this.connection = connection;
         this.inbox = inbox;
         this.listener = listener;
     }
 
-    static ProduceStream open(Channel channel, Inbox inbox, Listener listener) {
-        ProduceStream stream = new ProduceStream(inbox, listener);
+    static ProduceStream open(ClientNetwork.Route route, Connection connection, Inbox inbox, Listener listener) {
+        ProduceStream stream = new ProduceStream(route, connection, inbox, listener);
         CallOptions options = CallOptions.DEFAULT.withOnReadyThreshold(ON_READY_THRESHOLD_BYTES);
         ClientCalls.asyncBidiStreamingCall(
-                channel.newCall(ProduceServiceGrpc.getProduceStreamMethod(), options), stream.new Responses());
+                connection.newStream(ProduceServiceGrpc.getProduceStreamMethod(), options), stream.new Responses());
         return stream;
+    }
+
+    ClientNetwork.Route route() {
+        return route;
+    }
+
+    Connection connection() {
+        return connection;
     }
 
     /** Returns whether flow control allows a send. gRPC buffers without limit if this is ignored. */

@@ -9,6 +9,7 @@ import static dev.balsa.client.config.ClientKeys.range;
 import static dev.balsa.client.config.ClientKeys.requiredList;
 import static dev.balsa.client.config.ClientKeys.text;
 
+import dev.balsa.client.config.ClientKeys;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.serialization.Serializer;
 import dev.balsa.common.config.ConfigKey;
@@ -77,6 +78,7 @@ public final class ProducerConfig {
                 requiredList(
                         BOOTSTRAP_SERVERS_CONFIG,
                         "comma-separated host:port list of brokers for the initial connection"),
+                ClientKeys.SINGLE_ADDRESS,
                 choice(
                         CLIENT_DNS_LOOKUP_CONFIG,
                         USE_ALL_DNS_IPS,

@@ -62,7 +62,7 @@ final class ProducerIdentities {
         }
         inFlight = true;
         calls.start(
-                nextBroker(),
+                calls.network().route(nextBroker()),
                 ProduceServiceGrpc.getInitProducerMethod(),
                 InitProducerRequest.getDefaultInstance(),
                 CALL_TIMEOUT_MS,

@@ -8,6 +8,7 @@ import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.common.compression.Compressors;
 import dev.balsa.common.net.Backoff;
@@ -117,6 +118,7 @@ final class Sender implements SenderContext.Coordination {
                 compressor,
                 compressor.map(codec -> new CompressionPool(name, codec, inbox)),
                 metrics,
+                new StallLog(LOG),
                 this);
         // This thread serves the data channels itself, which saves a thread handoff per commit.
         this.transactions = settings.transactional()
@@ -179,6 +181,7 @@ final class Sender implements SenderContext.Coordination {
         sweepAtMs = nowMs + SWEEP_MS;
         active.removeIf(partition -> !partition.hasWork());
         List.copyOf(active).forEach(partition -> partition.expire(nowMs));
+        active.forEach(partition -> partition.reportStall(nowMs));
         lastFailure = active.stream()
                 .map(PartitionSender::lastFailure)
                 .filter(Objects::nonNull)
@@ -296,6 +299,10 @@ final class Sender implements SenderContext.Coordination {
     /** Returns the send time of the latest metadata request that got a response. Thread-safe. */
     long metadataRefreshedAtMs() {
         return refresher.refreshedAtMs();
+    }
+
+    StallLog stalls() {
+        return context.stalls();
     }
 
     /** Thread-safe. */

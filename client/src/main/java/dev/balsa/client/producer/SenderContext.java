@@ -5,6 +5,7 @@ import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.client.net.MetadataRefresher;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.record.PayloadCompressor;
 import java.util.Optional;
@@ -25,6 +26,7 @@ record SenderContext(
         Optional<PayloadCompressor> compressor,
         Optional<CompressionPool> compressionPool,
         ProducerMetrics metrics,
+        StallLog stalls,
         Coordination coordination) {
     /** Creates the error of each of several batches that fail for one cause. */
     @FunctionalInterface

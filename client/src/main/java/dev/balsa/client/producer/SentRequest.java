@@ -1,5 +1,6 @@
 package dev.balsa.client.producer;
 
+import dev.balsa.client.net.TransferWindow;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,13 +10,15 @@ final class SentRequest {
     record Slot(PartitionSender owner, ProducerBatch batch) {}
 
     private final ProduceStream stream;
-    private final long sentAtMs;
+    private final TransferWindow.Start start;
+    private final long sizeBytes;
     private final @Nullable Slot[] slots;
     private int waiting;
 
     SentRequest(ProduceStream stream, long sentAtMs, List<Slot> slots) {
         this.stream = stream;
-        this.sentAtMs = sentAtMs;
+        this.start = stream.connection().window().start(sentAtMs);
+        this.sizeBytes = slots.stream().mapToLong(slot -> slot.batch().sizeBytes()).sum();
         this.slots = slots.toArray(new Slot[0]);
         this.waiting = slots.size();
     }
@@ -25,7 +28,16 @@ final class SentRequest {
     }
 
     long sentAtMs() {
-        return sentAtMs;
+        return start.atMs();
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** Adjusts the transfer window after the last response. */
+    void onCompleted(long nowMs) {
+        stream.connection().window().complete(start, sizeBytes, nowMs);
     }
 
     boolean isDone() {

@@ -16,8 +16,14 @@ import org.jspecify.annotations.Nullable;
  * owner calls {@link #advance} after each change, and periodically.
  */
 final class HeldRecords {
-    /** The prefetch is what the handlers finish in this time. */
+    /** The prefetch is what the handlers finish in this time and two round trips. */
     private static final double PREFETCH_MS = 50;
+
+    private static final double MAX_PREFETCH_MS = 500;
+    /** From this round-trip time on, the size of a request limits the rate. */
+    private static final double LONG_LINK_MS = 20;
+
+    private static final int LONG_LINK_PREFETCH = 1_000;
 
     private static final long MAX_WAITING_MS = 1_000;
     private static final int MAX_UNCONFIRMED = 1_000;
@@ -39,6 +45,8 @@ final class HeldRecords {
     private boolean stopping;
     /** A moving average; negative while unknown. */
     private double handlerMs = -1;
+
+    private double roundTripMs;
 
     private @Nullable Held alone;
     private Isolation isolation = Isolation.NONE;
@@ -94,12 +102,17 @@ final class HeldRecords {
         if (isolation != Isolation.NONE || !returning.isEmpty()) {
             return 0;
         }
-        int prefetch = handlerMs < 0
-                ? 0
-                : (int) Math.min(Math.max(32, 4 * concurrency), concurrency * PREFETCH_MS / handlerMs);
+        int maxPrefetch = Math.max(roundTripMs < LONG_LINK_MS ? 32 : LONG_LINK_PREFETCH, 4 * concurrency);
+        double prefetchMs = Math.min(MAX_PREFETCH_MS, PREFETCH_MS + 2 * roundTripMs);
+        int prefetch = handlerMs < 0 ? 0 : (int) Math.min(maxPrefetch, concurrency * prefetchMs / handlerMs);
         int unfinished = running + waiting.size();
         int room = concurrency + prefetch - unfinished;
         return room > prefetch / 4 && all.size() - unfinished < MAX_UNCONFIRMED ? room : 0;
+    }
+
+    /** The estimate rises slowly and falls at once, so that a broker's pause does not look like distance. */
+    void onRoundTrip(long elapsedMs) {
+        roundTripMs = Math.max(0, Math.min((double) elapsedMs, roundTripMs + LONG_LINK_MS / 4));
     }
 
     /** Returns the demand for a request that is in flight until {@link #endRequest}. */

@@ -9,6 +9,9 @@ import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
+import dev.balsa.client.net.StallLog;
 import dev.balsa.client.net.TopicNames;
 import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeResponse;
@@ -17,8 +20,6 @@ import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -26,17 +27,27 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Sends each request of a queue once, and moves to another broker after a retriable error. Thread-safe. */
 final class QueueCalls implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueCalls.class);
+    private static final int MAX_RECEIVE_BYTES = 1 << 20;
+    /** With shorter locks, a transfer of a second would use up too much of them. */
+    private static final long FULL_WINDOW_LOCK_MS = 8_000;
+
     private static final long MIN_ACKNOWLEDGE_TIMEOUT_MS = 1_000;
     private static final int MAX_ACKNOWLEDGEMENTS = 10_000;
 
     /** Half of the broker's limit, which leaves room for the other fields. */
     private static final int MAX_ACKNOWLEDGE_BYTES = 512 << 10;
 
-    private final BrokerChannels channels;
+    private final ClientNetwork network;
+    private final BrokerChannels data;
+    private final BrokerChannels control;
+    private final StallLog stalls = new StallLog(LOG);
+    private final String subject;
     private final QueueRoute route;
     private final ReceiveRequest queue;
     private final long requestTimeoutMs;
@@ -54,8 +65,11 @@ final class QueueCalls implements AutoCloseable {
     QueueCalls(OptionValues options, String topic, ChannelFactory factory) {
         TopicNames.check(topic);
         String servers = QueueConsumerConfig.BOOTSTRAP_SERVERS_CONFIG;
-        this.channels = new BrokerChannels(factory);
-        this.route = new QueueRoute(channels, BootstrapServers.checkAll(servers, options.list(servers)), topic);
+        BootstrapServers.checkAll(servers, options.list(servers));
+        this.network = ClientNetwork.of(options, factory, ClientClock.SYSTEM, Runnable::run);
+        this.data = network.newChannels();
+        this.control = network.newChannels();
+        this.route = new QueueRoute(control, topic, ClientClock.SYSTEM);
         QueueStart start = switch (options.text(QueueConsumerConfig.AUTO_OFFSET_RESET_CONFIG)) {
             case "earliest" -> QueueStart.QUEUE_START_EARLIEST;
             case "latest" -> QueueStart.QUEUE_START_LATEST;
@@ -66,6 +80,7 @@ final class QueueCalls implements AutoCloseable {
                 .setTopic(topic)
                 .setStart(start)
                 .build();
+        this.subject = "the queue of group " + queue.getGroup() + " on " + topic;
         this.requestTimeoutMs = options.longValue(QueueConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG);
     }
 
@@ -76,15 +91,17 @@ final class QueueCalls implements AutoCloseable {
 
     /** @param concurrent whether the caller holds other records meanwhile, and so honors {@code run_alone} */
     List<Received> receive(int maxRecords, int waitMs, boolean concurrent) {
+        Connection connection = data.get(route.endpoint());
+        long maxBytes = connection.window().bytes() * Math.min(lockMs, FULL_WINDOW_LOCK_MS) / FULL_WINDOW_LOCK_MS;
         ReceiveRequest request = queue.toBuilder()
+                .setMaxBytes((int) Math.min(MAX_RECEIVE_BYTES, maxBytes))
                 .setMaxRecords(maxRecords)
                 .setWaitMs(waitMs)
                 .setConcurrent(concurrent)
                 .build();
-        String endpoint = route.endpoint();
         long sentAtMs = ClientClock.SYSTEM.nowMs();
         ReceiveResponse response =
-                call(endpoint, QueueServiceGrpc.getReceiveMethod(), request, waitMs + requestTimeoutMs);
+                call(connection, QueueServiceGrpc.getReceiveMethod(), request, waitMs + requestTimeoutMs);
         observeLock(response.getLockMs());
         return response.getDeliveriesList().stream()
                 .map(message -> new Received(
@@ -104,7 +121,7 @@ final class QueueCalls implements AutoCloseable {
             String endpoint = route.endpoint();
             AcknowledgeResponse response;
             try {
-                response = call(endpoint, QueueServiceGrpc.getAcknowledgeMethod(), request, timeoutMs);
+                response = call(control.get(endpoint), QueueServiceGrpc.getAcknowledgeMethod(), request, timeoutMs);
             } catch (BalsaException e) {
                 errors.addAll(Collections.nCopies(acknowledgements.size() - errors.size(), Optional.of(e)));
                 break;
@@ -157,19 +174,21 @@ final class QueueCalls implements AutoCloseable {
         }
     }
 
-    private <Q, R> R call(String endpoint, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
-        ManagedChannel channel = channels.get(endpoint);
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
+    private <Q, R> R call(Connection connection, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+        String endpoint = connection.endpoint();
+        long sentAtMs = ClientClock.SYSTEM.nowMs();
         try {
-            return ClientCalls.blockingUnaryCall(channel, method, options, request);
+            R response = ClientCalls.blockingUnaryCall(connection.newCall(method, request, timeoutMs), request);
+            stalls.onProgress(subject, ClientClock.SYSTEM.nowMs());
+            return response;
         } catch (StatusRuntimeException e) {
             if (e.getCause() instanceof InterruptedException interrupted) {
                 throw new InterruptedClientException("interrupted while waiting for " + endpoint, interrupted);
             }
             BrokerFailure failure = BrokerFailure.of(e);
-            if (failure.needsNewConnection()) {
-                channels.discard(endpoint, channel);
-            }
+            // The lack of progress began with the call.
+            stalls.onStalled(subject, endpoint, failure, sentAtMs);
+            stalls.onStalled(subject, endpoint, failure, ClientClock.SYSTEM.nowMs());
             if (failure.isRetriable() || failure.needsNewConnection()) {
                 route.avoid(endpoint);
             }
@@ -179,6 +198,6 @@ final class QueueCalls implements AutoCloseable {
 
     @Override
     public void close() {
-        channels.close();
+        network.close();
     }
 }

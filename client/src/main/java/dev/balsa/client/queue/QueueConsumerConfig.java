@@ -18,6 +18,7 @@ public final class QueueConsumerConfig {
                     ClientKeys.requiredList(
                             BOOTSTRAP_SERVERS_CONFIG,
                             "comma-separated host:port list of brokers for the initial connection"),
+                    ClientKeys.SINGLE_ADDRESS,
                     new ConfigKey<>(GROUP_ID_CONFIG, ClientKeys.NON_EMPTY, null, true, "name of the share group"),
                     ClientKeys.label(CLIENT_ID_CONFIG, "name of this client in the brokers' logs and quotas"),
                     ClientKeys.choice(

@@ -2,16 +2,19 @@ package dev.balsa.client.queue;
 
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.UnaryCalls;
+import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Chooses the broker for a queue's requests. Any broker serves them, but a leader of the topic has less to forward.
@@ -19,23 +22,25 @@ import java.util.Set;
  */
 final class QueueRoute {
     private static final long REFRESH_MS = 5_000;
+    private static final long REFRESH_WITHOUT_LEADER_MS = 1_000;
     private static final long AVOID_MS = 30_000;
 
+    private final ClientNetwork network;
     private final UnaryCalls calls;
-    private final List<String> bootstrap;
+    private final ClientClock clock;
     private final GetMetadataRequest request;
     private final Map<String, Long> avoidedUntilMs = new HashMap<>();
     private final Random random = new Random();
-    private List<String> endpoints;
     private String current;
     private long refreshAtMs;
+    private int comparisons;
 
-    QueueRoute(BrokerChannels channels, List<String> bootstrap, String topic) {
+    QueueRoute(BrokerChannels channels, String topic, ClientClock clock) {
+        this.network = channels.network();
         this.calls = new UnaryCalls(channels, Runnable::run);
-        this.bootstrap = bootstrap;
+        this.clock = clock;
         this.request = GetMetadataRequest.newBuilder().addTopics(topic).build();
-        this.endpoints = bootstrap;
-        this.current = bootstrap.get(0);
+        this.current = network.brokers().get(0);
     }
 
     /** Also refreshes old metadata in the background. */
@@ -43,42 +48,91 @@ final class QueueRoute {
         String endpoint;
         synchronized (this) {
             endpoint = current;
-            long nowMs = ClientClock.SYSTEM.nowMs();
+            long nowMs = clock.nowMs();
             if (nowMs < refreshAtMs) {
                 return endpoint;
             }
             refreshAtMs = nowMs + REFRESH_MS;
         }
-        // The caller's own request reports a failure of this broker.
-        calls.start(endpoint, MetadataServiceGrpc.getGetMetadataMethod(), request, REFRESH_MS, outcome -> {
-            if (outcome instanceof UnaryCalls.Outcome.Success<GetMetadataResponse> response) {
-                update(response.value());
+        describe(endpoint, metadata -> {
+            network.onDiscovered(metadata.getBrokersList().stream()
+                    .map(BrokerMetadata::getEndpoint)
+                    .toList());
+            List<String> leaders = leaders(metadata);
+            preferLeader(leaders);
+            if (leaders.contains("")) {
+                compare(endpoint, Collections.frequency(leaders, ""));
             }
         });
         return endpoint;
     }
 
-    synchronized void avoid(String endpoint) {
-        avoidedUntilMs.put(endpoint, ClientClock.SYSTEM.nowMs() + AVOID_MS);
+    void avoid(String endpoint) {
+        network.tryAnotherBrokerAt(endpoint);
+        List<String> others = others(endpoint);
+        replace(endpoint, others.isEmpty() ? endpoint : others.get(0));
+    }
+
+    private synchronized void replace(String endpoint, String successor) {
+        avoidedUntilMs.put(endpoint, clock.nowMs() + AVOID_MS);
         if (endpoint.equals(current)) {
-            current = endpoints.get((endpoints.indexOf(endpoint) + 1) % endpoints.size());
+            current = successor;
             refreshAtMs = 0;
         }
     }
 
-    private synchronized void update(GetMetadataResponse metadata) {
-        Set<String> known = new LinkedHashSet<>(bootstrap);
-        metadata.getBrokersList().forEach(broker -> known.add(broker.getEndpoint()));
-        known.remove("");
-        endpoints = List.copyOf(known);
-        avoidedUntilMs.values().removeIf(untilMs -> untilMs <= ClientClock.SYSTEM.nowMs());
-        List<String> leaders = metadata.getTopicsList().stream()
+    /** Returns the other reachable brokers, beginning with the one after this. */
+    private List<String> others(String endpoint) {
+        List<String> others = new ArrayList<>(network.brokers());
+        Collections.rotate(others, -others.indexOf(endpoint) - 1);
+        others.removeIf(other -> other.equals(endpoint) || network.isUnreachable(other));
+        return others;
+    }
+
+    /** A broker skips the partitions whose leader it does not know, without an error. */
+    private void compare(String endpoint, int leaderless) {
+        network.tryAnotherBrokerAt(endpoint);
+        List<String> others = others(endpoint);
+        if (others.isEmpty()) {
+            return;
+        }
+        String other;
+        synchronized (this) {
+            refreshAtMs = Math.min(refreshAtMs, clock.nowMs() + REFRESH_WITHOUT_LEADER_MS);
+            other = others.get(Math.floorMod(comparisons++, others.size()));
+        }
+        describe(other, metadata -> {
+            if (metadata.getTopicsCount() > 0 && Collections.frequency(leaders(metadata), "") < leaderless) {
+                replace(endpoint, other);
+            }
+        });
+    }
+
+    /** Ignores failures, which the queue's own requests report. */
+    private void describe(String endpoint, Consumer<GetMetadataResponse> receiver) {
+        calls.start(endpoint, MetadataServiceGrpc.getGetMetadataMethod(), request, REFRESH_MS, outcome -> {
+            if (outcome instanceof UnaryCalls.Outcome.Success<GetMetadataResponse> response) {
+                receiver.accept(response.value());
+            }
+        });
+    }
+
+    /** Returns the address of each partition's leader, which is empty if there is none. */
+    private static List<String> leaders(GetMetadataResponse metadata) {
+        return metadata.getTopicsList().stream()
                 .flatMap(topic -> topic.getPartitionsList().stream())
                 .map(partition -> partition.getLeader().getEndpoint())
-                .filter(leader -> known.contains(leader) && !avoidedUntilMs.containsKey(leader))
                 .toList();
-        if (!leaders.isEmpty() && !leaders.contains(current)) {
-            current = leaders.get(random.nextInt(leaders.size()));
+    }
+
+    private synchronized void preferLeader(List<String> leaders) {
+        avoidedUntilMs.values().removeIf(untilMs -> untilMs <= clock.nowMs());
+        List<String> usable = leaders.stream()
+                .filter(network.brokers()::contains)
+                .filter(leader -> !avoidedUntilMs.containsKey(leader) && !network.isUnreachable(leader))
+                .toList();
+        if (!usable.isEmpty() && !usable.contains(current)) {
+            current = usable.get(random.nextInt(usable.size()));
         }
     }
 }

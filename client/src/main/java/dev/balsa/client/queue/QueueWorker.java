@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
  * Runs a {@link QueueHandler} for each record of a queue, and renews the locks meanwhile. It outlasts broker outages,
  * and stops on a permanent error, such as a denied or deleted topic. Thread-safe.
  *
- * <p>The worker prefetches about 50 ms of work. It returns records that have waited a second for a handler, or whose
- * locks may have expired, which uses up no delivery. A record whose last delivery ended in a crash runs once more,
- * alone, so that only the record that causes the crashes is dead-lettered.
+ * <p>The worker prefetches the work of 50 ms and two round trips. It returns records that have waited a second for a
+ * handler, or whose locks may have expired, which uses up no delivery. A record whose last delivery ended in a crash
+ * runs once more, alone, so that only the record that causes the crashes is dead-lettered.
  */
 public final class QueueWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QueueWorker.class);
@@ -132,10 +132,15 @@ public final class QueueWorker implements AutoCloseable {
             try {
                 boolean wasEmpty = locked(records::size) == 0;
                 List<QueueCalls.Received> deliveries = calls.receive(demand, RECEIVE_WAIT_MS, /* concurrent= */ true);
-                update(() -> deliveries.forEach(delivery -> {
-                    records.add(delivery, nowMs());
-                    canStart.signal();
-                }));
+                update(() -> {
+                    if (!deliveries.isEmpty()) {
+                        records.onRoundTrip(nowMs() - deliveries.get(0).lockedAtMs());
+                    }
+                    for (QueueCalls.Received delivery : deliveries) {
+                        records.add(delivery, nowMs());
+                        canStart.signal();
+                    }
+                });
                 if (wasEmpty && deliveries.isEmpty()) {
                     callBack(handler::onIdle);
                 }
@@ -143,7 +148,7 @@ public final class QueueWorker implements AutoCloseable {
             } catch (BalsaException e) {
                 if (!QueueCalls.shouldRetry(e)) {
                     fail(e);
-                } else if (failures % 60 == 0) {
+                } else if (failures == 0) {
                     LOG.warn("Cannot receive records, retrying: {}", e.getMessage());
                 }
                 if (stopping.await(backoff.delayMs(++failures), TimeUnit.MILLISECONDS)) {

@@ -2,6 +2,8 @@ package dev.balsa.client.fake;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.ChannelFactory;
+import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.proto.v1.BrokerMetadata;
@@ -80,6 +82,11 @@ public final class FakeCluster implements AutoCloseable {
 
     public String bootstrap() {
         return String.join(",", brokers.keySet().stream().map(this::endpoint).toList());
+    }
+
+    /** Returns a network without failure detection. */
+    public ClientNetwork network() {
+        return new ClientNetwork(channels(), List.of(bootstrap().split(",")), false, ClientClock.SYSTEM, tick -> {});
     }
 
     public ChannelFactory channels() {

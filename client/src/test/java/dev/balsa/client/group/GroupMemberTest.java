@@ -3,8 +3,8 @@ package dev.balsa.client.group;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.fake.FakeCluster;
-import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.common.net.Backoff;
 import java.util.List;
 import java.util.Random;
@@ -31,13 +31,13 @@ class GroupMemberTest {
             }
         };
         try (FakeCluster cluster = new FakeCluster(1);
-                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
+                ClientNetwork network = cluster.network()) {
             cluster.createTopic("logs", 1);
             GroupMember member = new GroupMember(
                     new MemberOptions("readers", "", SESSION_TIMEOUT_MS, 100, 300_000, "", "reader"),
                     new Subscription(Set.of("logs"), ""),
                     new GroupMember.Dependencies(
-                            channels,
+                            network.newChannels(),
                             new CoordinatorCache(new ClusterBinding()),
                             () -> List.of(cluster.bootstrap()),
                             new Backoff(2, 20, new Random(1)),

@@ -9,6 +9,8 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.common.compression.CompressionLevels;
@@ -16,7 +18,6 @@ import dev.balsa.common.compression.Compressors;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.ProduceStreamResponse;
-import io.grpc.ManagedChannel;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -122,9 +123,10 @@ class BatchArrayPoolTest {
     }
 
     private static SentRequest request(FakeCluster cluster) {
-        ManagedChannel channel = cluster.channels().open(cluster.bootstrap());
-        try {
-            ProduceStream stream = ProduceStream.open(channel, new Inbox(), new ProduceStream.Listener() {
+        try (ClientNetwork network = cluster.network()) {
+            ClientNetwork.Route route = network.route(cluster.bootstrap());
+            Connection connection = network.newChannels().get(route.endpoint());
+            ProduceStream stream = ProduceStream.open(route, connection, new Inbox(), new ProduceStream.Listener() {
                 @Override
                 public void onResponse(ProduceStream from, ProduceStreamResponse response) {}
 
@@ -132,8 +134,6 @@ class BatchArrayPoolTest {
                 public void onClosed(ProduceStream which, BrokerFailure failure) {}
             });
             return new SentRequest(stream, 0, List.of());
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

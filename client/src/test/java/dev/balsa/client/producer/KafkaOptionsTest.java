@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.client.config.ClientKeys;
 import dev.balsa.client.config.ConfigException;
 import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.config.SecurityOptions;
@@ -180,6 +181,8 @@ class KafkaOptionsTest {
         Set<String> options = new TreeSet<>(
                 ProducerConfig.TABLE.options().stream().map(ConfigKey::name).toList());
         SecurityOptions.KEYS.forEach(key -> options.remove(key.name()));
+        // Kafka has no such option.
+        options.remove(ClientKeys.SINGLE_ADDRESS.name());
         assertEquals(options, rows);
     }
 

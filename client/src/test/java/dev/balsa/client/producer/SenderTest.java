@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.WriteFault;
-import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
+import dev.balsa.client.net.ClientNetwork;
 import dev.balsa.client.net.Inbox;
 import dev.balsa.client.net.MetadataCache;
 import dev.balsa.proto.v1.Reason;
@@ -54,8 +54,8 @@ class SenderTest {
     @Test
     void slowCallbackDefersTimeoutsToNextIteration() {
         try (FakeCluster cluster = new FakeCluster(1);
-                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
-            Sender sender = sender(cluster, channels, "none");
+                ClientNetwork network = cluster.network()) {
+            Sender sender = sender(cluster, network, "none");
             DeliveryFuture delivery = append(0);
             sender.runOnce();
 
@@ -71,8 +71,8 @@ class SenderTest {
     @Test
     void slowCallbackDoesNotDeferTopicEviction() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
-            Sender sender = sender(cluster, channels, "none");
+                ClientNetwork network = cluster.network()) {
+            Sender sender = sender(cluster, network, "none");
             accumulator.beginFlush();
             DeliveryFuture delivery = append(0);
             await().pollInSameThread().until(() -> {
@@ -93,13 +93,13 @@ class SenderTest {
         int partitions = 500;
         AtomicInteger attempts = new AtomicInteger();
         try (FakeCluster cluster = ProducerFixture.cluster(2, partitions);
-                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
+                ClientNetwork network = cluster.network()) {
             IntStream.range(0, partitions).forEach(i -> cluster.moveLeader(new TopicPartition(TOPIC, i), 1));
             cluster.plan((broker, partition, batch) -> {
                 attempts.incrementAndGet();
                 return new WriteFault.Reject(Reason.REASON_THROTTLED);
             });
-            Sender sender = sender(cluster, channels, "none");
+            Sender sender = sender(cluster, network, "none");
             accumulator.beginFlush();
             List<DeliveryFuture> deliveries =
                     IntStream.range(0, partitions).mapToObj(this::append).toList();
@@ -127,8 +127,8 @@ class SenderTest {
     @Test
     void compressedBatchesGrowWhileNoneCanBeSent() {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BrokerChannels channels = new BrokerChannels(cluster.channels())) {
-            Sender sender = sender(cluster, channels, "lz4");
+                ClientNetwork network = cluster.network()) {
+            Sender sender = sender(cluster, network, "lz4");
             String topic = "later";
             List<DeliveryFuture> deliveries = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
@@ -164,7 +164,7 @@ class SenderTest {
         return accumulator.append(TOPIC, partition, new OutgoingRecord(0, null, new byte[1], List.of(), null));
     }
 
-    private Sender sender(FakeCluster cluster, BrokerChannels channels, String compression) {
+    private Sender sender(FakeCluster cluster, ClientNetwork network, String compression) {
         ProducerSettings settings = ProducerSettings.of(
                 ProducerConfig.TABLE.read(Map.of(
                         ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
@@ -177,8 +177,8 @@ class SenderTest {
                 clock,
                 new Random(1),
                 inbox,
-                channels,
-                channels,
+                network.newChannels(),
+                network.newChannels(),
                 metadata,
                 accumulator,
                 budget,

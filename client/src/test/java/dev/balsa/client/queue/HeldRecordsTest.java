@@ -34,6 +34,18 @@ class HeldRecordsTest {
     }
 
     @Test
+    void prefetchesMoreOnlyWhileRoundTripsAreLong() {
+        finish(start("quick"));
+        for (int i = 0; i < 4; i++) {
+            assertEquals(5 * 64, records.demand());
+            records.onRoundTrip(80);
+        }
+        assertEquals(64 + 1_000, records.demand());
+        records.onRoundTrip(2);
+        assertEquals(5 * 64, records.demand());
+    }
+
+    @Test
     void stopsReceivingWhileOutcomesAreUnconfirmed() {
         for (int i = 0; i < 1_000; i++) {
             finish(start("r"));

@@ -1,0 +1,35 @@
+package dev.balsa.client.net;
+
+import dev.balsa.proto.v1.AcknowledgeRequest;
+import dev.balsa.proto.v1.FetchRequest;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GroupHeartbeatRequest;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ReceiveRequest;
+
+/**
+ * What to expect of a call.
+ *
+ * @param waitMs the time for which the broker may hold the response back
+ * @param uploadBytes the size of a request that may be large; otherwise 0
+ * @param isDownload whether the response may be large, so that the timeout counts from its latest byte
+ */
+record CallProfile(long waitMs, int uploadBytes, boolean isDownload) {
+    /** For streams and probes. */
+    static final CallProfile NEVER_OVERDUE = new CallProfile(Ticker.NEVER, 0, false);
+
+    static CallProfile of(Object request) {
+        if (request instanceof FetchRequest fetch) {
+            return new CallProfile(fetch.getMaxWaitMs(), 0, true);
+        } else if (request instanceof ReceiveRequest receive) {
+            return new CallProfile(receive.getWaitMs(), 0, true);
+        } else if (request instanceof GroupHeartbeatRequest heartbeat) {
+            return new CallProfile(heartbeat.getMaxWaitMs(), 0, false);
+        } else if (request instanceof ProduceRequest produce) {
+            return new CallProfile(0, produce.getSerializedSize(), false);
+        } else if (request instanceof AcknowledgeRequest acknowledge) {
+            return new CallProfile(0, acknowledge.getSerializedSize(), false);
+        }
+        return new CallProfile(0, 0, request instanceof GetMetadataRequest);
+    }
+}

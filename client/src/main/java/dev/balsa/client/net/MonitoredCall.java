@@ -1,0 +1,172 @@
+package dev.balsa.client.net;
+
+import com.google.protobuf.Empty;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.ForwardingClientCall;
+import io.grpc.ForwardingClientCallListener;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Reports the bytes and the end of a call to its {@link Connection}. Times are those of the {@link Ticker}. */
+final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
+    /** The longest that a long response may pause, beyond the usual limit, while TCP recovers from losses. */
+    private static final long MAX_PAUSE_MS = 10_000;
+
+    private final Connection connection;
+    private final ManagedChannel channel;
+    private final CallProfile profile;
+    private final long timeoutMs;
+    private final Ticker ticker;
+    private final ClientCall<Q, R> delegate;
+    private final AtomicLong receivedBytes = new AtomicLong();
+
+    private volatile long sentAtMs = Ticker.NEVER;
+    private volatile long firstByteAtMs = Ticker.NEVER;
+    private volatile long lastByteAtMs = Ticker.NEVER;
+    private volatile TransferWindow.@Nullable Start transfer;
+    private volatile @Nullable Status abortedWith;
+
+    /** @param timeoutMs applies to a download; other calls have their deadline in the options */
+    MonitoredCall(
+            Connection connection,
+            MethodDescriptor<Q, R> method,
+            CallOptions options,
+            CallProfile profile,
+            long timeoutMs,
+            Ticker ticker) {
+        this.connection = connection;
+        this.channel = connection.channel();
+        this.profile = profile;
+        this.timeoutMs = timeoutMs;
+        this.ticker = ticker;
+        this.delegate = channel.newCall(method, options.withStreamTracerFactory(new ClientStreamTracer.Factory() {
+            @Override
+            public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+                return new Tracer();
+            }
+        }));
+    }
+
+    @Override
+    protected ClientCall<Q, R> delegate() {
+        return delegate;
+    }
+
+    @Override
+    public void start(Listener<R> listener, Metadata headers) {
+        if (profile.uploadBytes() > 0) {
+            transfer = connection.startTransfer();
+        }
+        connection.add(this);
+        try {
+            super.start(new Events(listener), headers);
+        } catch (RuntimeException e) {
+            connection.remove(this);
+            throw e;
+        }
+    }
+
+    /** Starts the timers only now, because another thread must not cancel a call that is still being sent. */
+    @Override
+    public void halfClose() {
+        super.halfClose();
+        sentAtMs = ticker.nowMs();
+        ticker.wake();
+    }
+
+    boolean isAwaited() {
+        return profile.waitMs() != Ticker.NEVER;
+    }
+
+    boolean isOverdue(long nowMs) {
+        return nowMs - Connection.OVERDUE_MS >= Math.min(sentAtMs + profile.waitMs(), lastByteAtMs);
+    }
+
+    boolean isReceiving(long nowMs) {
+        return profile.isDownload() && lastByteAtMs != Ticker.NEVER && nowMs - lastByteAtMs < Connection.OVERDUE_MS;
+    }
+
+    /** Returns how long this call may delay the response to a probe. */
+    long probeDelayMs() {
+        long receivingMs = profile.isDownload() ? Math.max(0, lastByteAtMs - firstByteAtMs) : 0;
+        return connection.uploadTimeMs(profile.uploadBytes()) + Math.min(MAX_PAUSE_MS, receivingMs);
+    }
+
+    void checkTimeout(long nowMs) {
+        long sinceMs = lastByteAtMs == Ticker.NEVER ? sentAtMs : Math.max(sentAtMs, lastByteAtMs);
+        if (profile.isDownload() && abortedWith == null && nowMs - sinceMs > timeoutMs) {
+            String message = "no response from " + connection.endpoint() + " within " + timeoutMs + " ms";
+            abortedWith = Status.DEADLINE_EXCEEDED.withDescription(message);
+            connection.window().onTimeout();
+            cancel(message, null);
+        }
+    }
+
+    /** Sets the status with which the call fails once the returned channel is closed. */
+    ManagedChannel abortWith(Status status) {
+        abortedWith = status;
+        return channel;
+    }
+
+    private final class Tracer extends ClientStreamTracer {
+        @Override
+        public void inboundHeaders() {
+            if (profile.isDownload()) {
+                // A broker sends the headers with the response, so the transfer excludes its wait.
+                transfer = connection.startTransfer();
+            }
+            inboundWireSize(0);
+            firstByteAtMs = lastByteAtMs;
+        }
+
+        @Override
+        public void inboundWireSize(long bytes) {
+            receivedBytes.addAndGet(bytes);
+            lastByteAtMs = ticker.nowMs();
+            connection.onReceived();
+        }
+
+        @Override
+        public void inboundTrailers(Metadata trailers) {
+            connection.onReceived();
+        }
+    }
+
+    private final class Events extends ForwardingClientCallListener.SimpleForwardingClientCallListener<R> {
+        Events(Listener<R> listener) {
+            super(listener);
+        }
+
+        @Override
+        public void onMessage(R message) {
+            // The response to a probe does not show that a transfer can get through.
+            if (!(message instanceof Empty)) {
+                connection.onSuccess();
+            }
+            super.onMessage(message);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            connection.remove(MonitoredCall.this);
+            TransferWindow.Start start = transfer;
+            Status aborted = abortedWith;
+            if (status.isOk()) {
+                if (start != null) {
+                    connection.completeTransfer(start, profile.uploadBytes() + receivedBytes.get());
+                }
+            } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && profile.uploadBytes() > 0) {
+                connection.onTimeout();
+            } else if (aborted == null) {
+                connection.onFailure(channel, BrokerFailure.of(status.asException(trailers)));
+            }
+            super.onClose(aborted == null || status.isOk() ? status : aborted, trailers);
+        }
+    }
+}
