@@ -15,12 +15,16 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Channels on which a test decides what arrives, and a clock that it advances. Has no threads. */
+/**
+ * Channels on which a test decides what arrives, and a clock that it advances. Confined to the test's thread, except
+ * that a client with a real timer may add probes.
+ */
 public final class ScriptedNetwork implements ChannelFactory, ClientClock {
-    private final List<Call<?, ?>> calls = new ArrayList<>();
+    private final List<Call<?, ?>> calls = new CopyOnWriteArrayList<>();
     private final List<Runnable> timers = new ArrayList<>();
     private final Set<String> silent = new HashSet<>();
     private int opened;
@@ -71,6 +75,11 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
 
     public int openChannels() {
         return opened - closed;
+    }
+
+    /** Returns the calls in flight whose latest request has this type. */
+    public List<Call<?, ?>> calls(Class<?> type) {
+        return calls.stream().filter(call -> type.isInstance(call.request)).toList();
     }
 
     /** Returns the latest call in flight. */
@@ -129,10 +138,15 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
             tracer.inboundWireSize(bytes);
         }
 
+        /** Delivers a message of a stream. */
         @SuppressWarnings("unchecked")
-        public void respond(Object response) {
+        public void emit(Object response) {
             deliver(0);
             listener.onMessage((R) response);
+        }
+
+        public void respond(Object response) {
+            emit(response);
             end(Status.OK);
         }
 
