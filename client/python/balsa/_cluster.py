@@ -1,26 +1,27 @@
 import logging
+import math
 import random
 import threading
 import time
 from collections.abc import Callable, Collection, Iterable
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
+from ._call import Call, Response, Traffic
 from ._deadline import expired
 from ._errors import AttemptError, BalsaError, is_authentication_failure, of_partition
+from ._leaders import Leaders
+from ._monitor import Monitor, subject_of
+from ._progress import ProgressLog
 from ._records import TopicPartition
-from ._retry_budget import RetryBudget
 from ._security import Security
-from ._transport import Call, Transport
+from ._transport import Transport
+from ._window import MAX_PATIENCE, REQUEST_TIMEOUT, TransferWindow
 from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
 
-Response = TypeVar("Response")
 log = logging.getLogger("balsa")
 
-REQUEST_TIMEOUT = 10.0
 _MAX_TIMEOUT = 86_400.0
-_METADATA_TIMEOUT = 3.0
-_METADATA_MAX_AGE = 5.0
-_MIN_REFRESH_INTERVAL = 0.1
+_RECONNECT_INTERVAL = 2.0
 _MAX_BACKOFF = 1.0
 
 
@@ -49,9 +50,10 @@ class Cluster:
         if not self._bootstrap or not all(address.rpartition(":")[2].isdigit() for address in self._bootstrap):
             raise ValueError(f"bootstrap is {bootstrap!r}; use one or more host:port")
         self.id = ""
-        self.last_error: BalsaError | None = None
         self.single_address = single_address
-        self._on_update = on_update
+        self.progress = ProgressLog()
+        # The partitions for which the latest metadata named no leader.
+        self.leaderless: set[TopicPartition] = set()
         self._transport = Transport(security, client_id)
         self._lock = threading.Lock()
         self._endpoints = list(self._bootstrap)
@@ -61,26 +63,33 @@ class Cluster:
         self._topics: dict[str, Topic | None] = {}
         self._first_seen: dict[str, Topic | None] = {}
         self._denials: dict[str, BalsaError] = {}
-        self._leaders: dict[TopicPartition, str] = {}
+        self._leaders = Leaders()
         self._brokers: dict[int, str] = {}
-        # Bounds the refreshes that find no new leader.
-        self._refreshes = RetryBudget(capacity=40, per_second=1)
-        self._stale = threading.Event()
+        self._reconnected = -math.inf
         self._closed = threading.Event()
-        self._refresher = threading.Thread(target=self._refresh_forever, name="balsa-metadata", daemon=True)
-        self._refresher.start()
+        self._monitor = Monitor(self, self._transport, on_update)
+        self._monitor.start()
+
+    @property
+    def last_error(self) -> BalsaError | None:
+        """The error of the latest refresh in the background."""
+        return self._monitor.last_error
+
+    def watched(self) -> set[str]:
+        return self._watched
 
     def watch(self, topics: Iterable[str], replace: bool = False) -> None:
         with self._lock:
             self._watched = set(topics) if replace else self._watched.union(topics)
             for dropped in self._topics.keys() - self._watched:
                 del self._topics[dropped], self._first_seen[dropped]
+                self._leaders.forget(dropped)
             self._denials = {name: error for name, error in self._denials.items() if name in self._watched}
-            self._refreshes.refill()
+        self._monitor.allow_refreshes()
         self.request_refresh()
 
     def request_refresh(self) -> None:
-        self._stale.set()
+        self._monitor.request_refresh()
 
     def rejection(self, topic: str | None = None) -> BalsaError | None:
         """Returns why waiting for the metadata of a topic, by default of any watched one, will not help."""
@@ -107,8 +116,9 @@ class Cluster:
 
     def leader(self, partition: TopicPartition) -> str:
         """Returns the leader's advertised address, or an empty string."""
-        leader = self._leaders.get(partition, "")
+        leader = self._leaders.endpoint(partition)
         if not leader:
+            self.progress.stalled([partition], self._current, self.last_error or "no leader is known")
             self.request_refresh()
         return leader
 
@@ -116,10 +126,58 @@ class Cluster:
         """Returns a broker's advertised address, or an empty string."""
         return self._brokers.get(broker, "")
 
-    def partition_failed(self, partition: TopicPartition, error: AttemptError) -> None:
-        if error.leader:
-            self._leaders[partition] = error.leader
-        elif error.reason != "THROTTLED":
+    def moved_since(self, started: float, partitions: Iterable[TopicPartition]) -> bool:
+        with self._lock:
+            return self._leaders.moved_since(started, partitions)
+
+    def is_forwarded(self, endpoint: str) -> bool:
+        """Whether the requests for this broker go through any broker."""
+        return self.single_address or not endpoint or self._transport.is_unreachable(endpoint)
+
+    def via(self, endpoint: str) -> str:
+        """Returns the address that takes the requests for a broker, or for any broker if endpoint is empty."""
+        if not self.is_forwarded(endpoint):
+            return endpoint
+        if self._transport.is_unreachable(current := self._current):
+            self.avoid(current)
+        return self._current
+
+    def after(self, endpoint: str, doubted: Collection[str] = ()) -> str:
+        """Returns the next address in turn, if possible one that is neither unreachable nor doubted."""
+        endpoints = self._endpoints
+        start = endpoints.index(endpoint) + 1 if endpoint in endpoints else 0
+        in_turn = endpoints[start:] + endpoints[:start]
+        return min(in_turn, key=lambda each: (self._transport.is_unreachable(each), each in doubted))
+
+    def avoid(self, endpoint: str, error: AttemptError | None = None) -> None:
+        """Sends the requests for any broker to another one."""
+        now = time.monotonic()
+        with self._lock:
+            if endpoint == self._current:
+                self._current = self.after(endpoint)
+            # Behind a load balancer, only a new connection leads to another broker.
+            cut_off = error is None or error.reason in ("NO_LEADER", "QUORUM_LOST", "NOT_LEADER", "NOT_COORDINATOR")
+            if not (cut_off and self._current == endpoint and self.single_address):
+                return
+            if now < self._reconnected + _RECONNECT_INTERVAL:
+                return
+            self._reconnected = now
+        self._transport.renew()
+
+    def window(self, endpoint: str) -> TransferWindow:
+        return self._transport.window(self.via(endpoint))
+
+    def partition_failed(self, partition: TopicPartition, error: AttemptError, broker: str) -> None:
+        """broker is the address to which the request went."""
+        self.progress.stalled([partition], broker, error)
+        if error.reason == "THROTTLED":
+            return
+        with self._lock:
+            known = self._leaders.endpoint(partition)
+            hinted = self._leaders.learn(partition, error.leader, error.leader_term, time.monotonic())
+        if not hinted or error.leader == known:
+            if error.retriable:
+                self.avoid(broker, error)
             self.request_refresh()
 
     def start(
@@ -129,22 +187,30 @@ class Cluster:
         endpoint: str = "",
         timeout: float = REQUEST_TIMEOUT,
         on_done: Callable[[], None] | None = None,
+        partitions: Collection[TopicPartition] = (),
     ) -> Call[Response]:
-        """Sends one request, by default to any broker."""
+        """Sends one request, by default to any broker. It fails early if it is overdue and one of the partitions moves.
+
+        A request that carries or asks for records also has the timeout of its transfer window.
+        """
         if "cluster_id" in request.DESCRIPTOR.fields_by_name:
             request.cluster_id = self.id
-        if self.single_address or not endpoint:
-            endpoint = self._current
-        return self._transport.start(endpoint, request, response, timeout, on_done)
+        call = self._transport.start(self.via(endpoint), request, response, timeout, on_done)
+        call.partitions = partitions
+        return call
 
     def finish(self, call: Call[Response]) -> Response:
         """Waits for the response. After a retriable error, requests for any broker go to another one."""
+        subjects = [" ".join(subject)] if (subject := subject_of(call.request)) else []
         try:
-            return call.result()
+            response = self._transport.result(call)
         except AttemptError as error:
             if error.retriable or error.reason == "TLS_HANDSHAKE_FAILED":
-                self.avoid(call.endpoint)
+                self.progress.stalled(subjects, call.endpoint, error)
+                self.avoid(call.endpoint, error)
             raise
+        self.progress.succeeded(subjects)
+        return response
 
     def request(
         self,
@@ -157,54 +223,27 @@ class Cluster:
     ) -> Response:
         """Sends a request to any broker, and retries until the timeout. check may raise an AttemptError.
 
-        With a partition, the first attempt goes to its leader.
+        With a partition, the attempts go to its leader.
         """
-        deadline = time.monotonic() + timeout
-        endpoint, definite = (self.leader(partition) if partition else ""), True
-        backoff = 0.0
-        while True:
-            limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
-            if idempotent:
-                # Cached metadata is served at once, so a short timeout gets past a frozen broker sooner.
-                cached = isinstance(request, GetMetadataRequest) and not request.allow_auto_topic_creation
-                limit = min(limit, _METADATA_TIMEOUT if cached else REQUEST_TIMEOUT)
-            try:
-                result = self.finish(self.start(request, response, endpoint, limit))
-                check(result)
-                return result
-            except AttemptError as error:
-                definite &= error.definitely_not_written
-                if not error.retriable or not (idempotent or definite):
-                    raise BalsaError(error.reason, error.message, definite) from None
-                if expired(deadline - error.backoff):
-                    message = f"no broker completed the request in time; last error: {error.message}"
-                    raise BalsaError("TIMEOUT", message, definite) from None
-                if partition:
-                    self.partition_failed(partition, error)
-                endpoint = error.leader
-                backoff = max(error.backoff, min(2 * backoff, _MAX_BACKOFF) if error.is_overload else 0)
-                # The last attempt still gets some time.
-                self._closed.wait(max(error.backoff, min(backoff, (deadline - time.monotonic()) / 2)))
-            except BalsaError as error:
-                # Closing the client does not undo an earlier attempt.
-                error.definitely_not_written &= definite
-                raise
+        return self._retry(request, response, timeout, idempotent, check, partition)[0]
+
+    @staticmethod
+    def metadata_request(topics: Collection[str], create: bool = False) -> GetMetadataRequest:
+        # A request without topics would describe all of them.
+        return GetMetadataRequest(topics=list(topics) or ["__groups"], allow_auto_topic_creation=create)
 
     def refresh(self, topics: Collection[str], timeout: float, create: bool = False) -> GetMetadataResponse:
-        # A request without topics would describe all of them.
-        request = GetMetadataRequest(topics=list(topics) or ["__groups"], allow_auto_topic_creation=create)
-        response = self.request(request, GetMetadataResponse, timeout)
-        self.update(topics, response)
+        response, broker = self._retry(self.metadata_request(topics, create), GetMetadataResponse, timeout)
+        self.update(topics, response, broker)
         return response
 
-    def update(self, requested: Collection[str], response: GetMetadataResponse) -> None:
+    def update(self, requested: Collection[str], response: GetMetadataResponse, broker: str) -> None:
         with self._lock:
             foreign = bool(self.id) and response.cluster_id != self.id
             outdated = response.metadata_version < self._version
-            if not foreign and not outdated:
-                self._store(requested, response)
-        if foreign or outdated:
-            self.avoid(self._current)
+            informed = not foreign and not outdated and self._store(requested, response)
+        if not informed:
+            self.avoid(broker)
         if foreign and response.cluster_id:
             raise AttemptError(
                 "WRONG_CLUSTER",
@@ -213,11 +252,58 @@ class Cluster:
 
     def close(self) -> None:
         self._closed.set()
-        self._stale.set()
-        self._transport.close()
-        self._refresher.join()
+        self._monitor.close()
 
-    def _store(self, requested: Collection[str], response: GetMetadataResponse) -> None:
+    def _retry(
+        self,
+        request: Any,
+        response: type[Response],
+        timeout: float,
+        idempotent: bool = True,
+        check: Callable[[Response], None] = lambda _: None,
+        partition: TopicPartition | None = None,
+    ) -> tuple[Response, str]:
+        """Also returns the address that responded."""
+        deadline = time.monotonic() + timeout
+        partitions = [partition] if partition else []
+        hint, broker, definite, backoff, patience = "", "", True, 0.0, 1
+        while True:
+            limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
+            if idempotent and Traffic.of(request) is Traffic.CONTROL:
+                limit = min(limit, patience * REQUEST_TIMEOUT)
+            try:
+                endpoint = self.leader(partition) if partition else hint
+                call = self.start(request, response, endpoint, limit, partitions=partitions)
+                broker = call.endpoint
+                result = self.finish(call)
+                check(result)
+                self.progress.succeeded(partitions)
+                return result, broker
+            except AttemptError as error:
+                definite &= error.definitely_not_written
+                if not error.retriable or not (idempotent or definite):
+                    raise BalsaError(error.reason, error.message, definite) from None
+                if expired(deadline - error.backoff):
+                    message = f"no broker completed the request in time; last error: {error.message}"
+                    raise BalsaError("TIMEOUT", message, definite) from None
+                if partition:
+                    self.partition_failed(partition, error, broker)
+                self.avoid(broker, error)
+                if error.reason == "DEADLINE_EXCEEDED":
+                    patience = min(2 * patience, MAX_PATIENCE)
+                # A broker that is cut off may keep naming itself, or another that names it.
+                hint = "" if hint else error.leader
+                backoff = max(error.backoff, min(2 * backoff, _MAX_BACKOFF) if error.is_overload else 0)
+                # The last attempt still gets some time.
+                self._closed.wait(max(error.backoff, min(backoff, (deadline - time.monotonic()) / 2)))
+            except BalsaError as error:
+                # Closing the client does not undo an earlier attempt.
+                error.definitely_not_written &= definite
+                raise
+
+    def _store(self, requested: Collection[str], response: GetMetadataResponse) -> bool:
+        """Returns whether the broker knows the controller and the latest leaders."""
+        now, informed, leaderless = time.monotonic(), response.controller_id >= 0, set()
         self.id, self._version = response.cluster_id, response.metadata_version
         self._brokers = {broker.id: broker.endpoint for broker in response.brokers}
         if not self.single_address:
@@ -234,38 +320,18 @@ class Cluster:
             if known is None and (name not in self._topics or self._topics[name]):
                 log.warning("The cluster has no topic %s", name)
             self._first_seen.setdefault(name, known)
-            self._topics[name] = known
+            former = self._topics.get(name)
+            if known and (former is None or former.id != known.id):
+                self._leaders.forget(name)
             for partition in () if topic is None else topic.partitions:
-                key, leader = TopicPartition(name, partition.partition), partition.leader.endpoint
-                if leader and leader != self._leaders.get(key):
-                    self._refreshes.refill()
-                self._leaders[key] = leader
-
-    def avoid(self, endpoint: str) -> None:
-        with self._lock:
-            if endpoint == self._current:
-                index = self._endpoints.index(endpoint) if endpoint in self._endpoints else -1
-                self._current = self._endpoints[(index + 1) % len(self._endpoints)]
-
-    def _refresh_forever(self) -> None:
-        while not self._closed.is_set():
-            self._stale.wait(_METADATA_MAX_AGE)
-            with self._lock:
-                allowed = self._refreshes.try_acquire(time.monotonic())
-            if not allowed:
-                self._closed.wait(_MIN_REFRESH_INTERVAL)
-                continue
-            self._stale.clear()
-            if topics := self._watched.copy():
-                try:
-                    self.refresh(topics, _METADATA_MAX_AGE)
-                    self.last_error = None
-                except BalsaError as error:
-                    if self.last_error is None and not self._closed.is_set():
-                        log.warning("Cannot refresh the metadata: %s", error.message)
-                    self.last_error = error
-                    self.request_refresh()
-                self._on_update()
-            # Brokers count failed logins, and would soon reject this host for them.
-            cannot_log_in = is_authentication_failure(self.last_error)
-            self._closed.wait(_METADATA_MAX_AGE if cannot_log_in else _MIN_REFRESH_INTERVAL)
+                key, leader = TopicPartition(name, partition.partition), partition.leader
+                is_news = leader.endpoint != self._leaders.endpoint(key)
+                if not self._leaders.learn(key, leader.endpoint, leader.leader_epoch, now):
+                    informed = False
+                elif is_news:
+                    self._monitor.allow_refreshes()
+                if not leader.endpoint:
+                    leaderless.add(key)
+            self._topics[name] = known
+        self.leaderless = leaderless
+        return informed

@@ -80,6 +80,7 @@ class AttemptError(BalsaError):
     """The failure of one request, with the broker's hints for the next one."""
 
     leader = ""
+    leader_term = 0
     backoff = 0.1
 
     @property
@@ -98,17 +99,18 @@ def is_authentication_failure(error: BalsaError | None) -> bool:
 
 def of_partition(error: common_pb2.PartitionError) -> AttemptError:
     result = AttemptError(error.reason, error.message, error.definitely_not_written)
-    result.leader = error.leader.endpoint
+    result.leader, result.leader_term = error.leader.endpoint, error.leader.leader_epoch
     result.backoff = max(result.backoff, error.retry_after_ms / 1000)
     return result
 
 
 def of_call(error: Any, endpoint: str) -> AttemptError:
-    """Converts a grpc.RpcError."""
+    """Converts a failed grpc.Call."""
     trailers = dict(error.trailing_metadata() or ())
     if reason := trailers.get("balsa-reason"):
         # The reason does not settle the outcome: a broker withholds the guarantee if an earlier attempt may commit.
         result = AttemptError(reason, error.details(), _NOT_WRITTEN in trailers.get("grpc-status-details-bin", b""))
-        result.leader = trailers.get("balsa-leader", "").partition("@")[2].partition(";")[0]
+        result.leader, _, term = trailers.get("balsa-leader", "").partition("@")[2].partition(";epoch=")
+        result.leader_term = int(term) if term.isdecimal() else 0
         return result
     return AttemptError(error.code().name, f"the request to {endpoint} failed: {error.details()}", False)

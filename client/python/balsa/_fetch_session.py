@@ -28,6 +28,8 @@ class FetchSession:
         self.epoch = 0
         self.members: set[TopicPartition] = set()
         self.waiting = False
+        # Whether the last response had records, so that the next one is likely to take a share of the link.
+        self.has_records = True
         self._forgotten: set[TopicPartition] = set()
 
     def remove(self, partition: TopicPartition) -> None:

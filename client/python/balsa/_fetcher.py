@@ -1,26 +1,28 @@
 import contextlib
 import itertools
 import logging
+import math
 import time
 from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
-from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._call import Call, Response
+from ._cluster import Cluster
 from ._errors import AttemptError, BalsaError, of_partition
 from ._fetch_session import MAX_SESSION_PARTITIONS, FetchSession, Route
 from ._records import ConsumerRecord, TopicPartition, decode, target
-from ._transport import Call
+from ._window import REQUEST_TIMEOUT
 from .v1 import common_pb2, fetch_pb2, offset_pb2
 
-Response = TypeVar("Response")
 OffsetReset = Literal["earliest", "latest", "none"]
 log = logging.getLogger("balsa")
 
 _MAX_FORMER_POSITIONS = 10_000
 _MAX_PARTITIONS = 1_000
+_MAX_BYTES = 3 << 20
 _MAX_WAIT_MS = 500
 _CLOSE_TIMEOUT = 0.5
 # The leader is asked again after this time, since the placement may have changed.
@@ -61,6 +63,8 @@ class Cursor:
     # Partitions with a lower rank come first in a fetch, so that each gets its share of a full response.
     rank: int = 0
     replica: _Replica | None = None
+    # The address to which the latest request went.
+    broker: str = ""
 
 
 @dataclass(eq=False)
@@ -126,7 +130,7 @@ class Fetcher:
         """Tells the brokers to drop the sessions. They also evict unused ones, so failures do not matter."""
         calls = []
         for route, session in self._sessions.items():
-            if session.id:
+            if session.id and not self._cluster.is_forwarded(route.endpoint):
                 closing = fetch_pb2.FetchSession(id=session.id, epoch=-1)
                 request = fetch_pb2.FetchRequest(session=closing, no_forward=True, isolation_level=self._isolation)
                 calls.append(self._cluster.start(request, fetch_pb2.FetchResponse, route.endpoint, _CLOSE_TIMEOUT))
@@ -205,6 +209,8 @@ class Fetcher:
         topic = self._cluster.topic(cursor.partition.topic)
         if topic is None or not self._cluster.has(cursor.partition):
             self._cluster.request_refresh()
+            if error := self._cluster.last_error:
+                self._cluster.progress.stalled([cursor.partition], self._cluster.via(""), error)
             return False
         if not cursor.topic_id:
             cursor.topic_id = topic.id
@@ -270,6 +276,8 @@ class Fetcher:
     def _route(self, cursor: Cursor) -> Route:
         if cursor.replica and cursor.replica.until <= time.monotonic():
             cursor.replica = None
+        if cursor.replica and cursor.replica.follower and self._cluster.is_forwarded(cursor.replica.follower):
+            self._choose(cursor, "")
         if cursor.replica and cursor.replica.follower:
             return Route(cursor.replica.follower, self._rack)
         return Route(self._cluster.leader(cursor.partition), "" if cursor.replica else self._rack)
@@ -283,12 +291,26 @@ class Fetcher:
         # One fetch per route, sent when its buffers are empty, so that a long poll never leaves out a busy partition.
         buffered = {self._route(cursor) for cursor in self._active.values() if cursor.buffer and not cursor.paused}
         listing = {request.leader for request in self._requests}
+        for route in due.keys() - self._sessions.keys():
+            self._sessions[route] = FetchSession(route)
         for route, group in due.items():
-            session = self._sessions.setdefault(route, FetchSession(route))
+            session = self._sessions[route]
             if route.endpoint and not (session.waiting or route in buffered or route.endpoint in listing):
-                self._send(session, group)
+                self._send(session, group, self._share(route, buffered.union(due)))
 
-    def _send(self, session: FetchSession, due: list[Cursor]) -> None:
+    def _share(self, route: Route, routes: set[Route]) -> int:
+        """Returns the bytes to fetch. Routes that are forwarded by one broker divide its window."""
+        broker = self._cluster.via(route.endpoint)
+        busy = [each for each, session in self._sessions.items() if each in routes and session.has_records]
+        others = sum(each != route and self._cluster.via(each.endpoint) == broker for each in busy if each.endpoint)
+        return min(self._cluster.window(route.endpoint).size // (1 + others), _MAX_BYTES)
+
+    def _send(self, session: FetchSession, due: list[Cursor], max_bytes: int) -> None:
+        endpoint = session.route.endpoint
+        forwarded = self._cluster.is_forwarded(endpoint)
+        if forwarded and session.members:
+            self._reset(session)
+            return
         added = due[:_MAX_PARTITIONS]
         if len(session.members) + len(added) > MAX_SESSION_PARTITIONS:
             self._reset(session)
@@ -299,14 +321,19 @@ class Fetcher:
             del self._active[cursor.partition]
         header = session.begin([cursor.partition for cursor in added])
         # Forwarded requests cannot have a session.
-        if not self._cluster.single_address:
+        if not forwarded:
+            request.rack = session.route.rack
             request.no_forward = True
             request.session.SetInParent()
             request.session.MergeFrom(header)
-        endpoint, request.rack = session.route
+        request.max_bytes = max_bytes
         if request.rack:
             request.consistency = fetch_pb2.FETCH_CONSISTENCY_FOLLOWER
-        call = self._cluster.start(request, fetch_pb2.FetchResponse, endpoint, REQUEST_TIMEOUT, self._on_response)
+        call = self._cluster.start(
+            request, fetch_pb2.FetchResponse, endpoint, math.inf, self._on_response, session.members
+        )
+        for cursor in added:
+            cursor.broker = call.endpoint
         handle, fail = partial(self._on_fetched, session), partial(self._on_fetch_failed, session)
         self._requests.append(_Request(call, [], handle, fail, ""))
 
@@ -316,6 +343,8 @@ class Fetcher:
 
     def _on_fetched(self, session: FetchSession, response: fetch_pb2.FetchResponse) -> None:
         changed = []
+        failed = {(each.target.topic, each.target.partition) for each in response.partitions if each.HasField("error")}
+        self._cluster.progress.succeeded(partition for partition in session.members if partition not in failed)
         for result in response.partitions:
             partition = TopicPartition(result.target.topic, result.target.partition)
             if partition in session.members and self._apply(session.route, self.cursors[partition], result):
@@ -324,6 +353,7 @@ class Fetcher:
             cursor.rank = next(self._ranks)
             session.remove(cursor.partition)
             self._active[cursor.partition] = cursor
+        session.has_records = any(cursor.buffer for cursor in changed)
         session.accept(response.session_id)
         if not response.session_id:
             self._reset(session)
@@ -368,7 +398,7 @@ class Fetcher:
         cursor.replica = _Replica(follower, time.monotonic() + seconds)
 
     def _failed(self, cursor: Cursor, error: AttemptError) -> None:
-        self._cluster.partition_failed(cursor.partition, error)
+        self._cluster.partition_failed(cursor.partition, error, cursor.broker)
         cursor.retry_at = time.monotonic() + error.backoff
         if not error.retriable and error.reason not in ("UNKNOWN_TOPIC", "UNKNOWN_PARTITION"):
             cursor.error = error
@@ -392,7 +422,8 @@ class Fetcher:
             for cursor in cursors:
                 self._failed(cursor, error)
 
-        call = self._cluster.start(request, response, leader, REQUEST_TIMEOUT, self._on_response)
+        partitions = [cursor.partition for cursor in cursors] if leader else []
+        call = self._cluster.start(request, response, leader, REQUEST_TIMEOUT, self._on_response, partitions)
         for cursor in cursors:
-            cursor.busy = True
+            cursor.busy, cursor.broker = True, call.endpoint
         self._requests.append(_Request(call, cursors, partial(handle, cursors), fail, leader))

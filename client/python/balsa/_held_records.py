@@ -8,8 +8,10 @@ from ._delivery import Acknowledgement, Delivery, Start
 from ._errors import AttemptError
 from ._queue_calls import Received
 
-# The prefetch is what the handlers finish in this time.
+# The prefetch is what the handlers finish in this time plus two round trips.
 _PREFETCH_SECONDS = 0.05
+_MAX_PREFETCH_SECONDS = 0.5
+_LONG_ROUND_TRIP = 0.02
 _MAX_WAITING_SECONDS = 1.0
 _MAX_UNCONFIRMED = 1_000
 _LAPSE_REPORT_INTERVAL = 10.0
@@ -74,6 +76,7 @@ class HeldRecords:
         self._retries: list[Outgoing] = []
         self._running = 0
         self._mean_duration: float | None = None
+        self._round_trip = 0.0
         self._alone: Held | None = None
         self._isolation = _Isolation.NONE
         self._isolation_timeout_at = 0.0
@@ -87,8 +90,9 @@ class HeldRecords:
         """Returns how many records to receive; 0 until a request is worthwhile."""
         if self._isolation is not _Isolation.NONE or self._returning:
             return 0
-        wanted = int(self._concurrency * _PREFETCH_SECONDS / self._mean_duration) if self._mean_duration else 0
-        prefetch = min(wanted, max(32, 4 * self._concurrency))
+        seconds = min(_PREFETCH_SECONDS + 2 * self._round_trip, _MAX_PREFETCH_SECONDS)
+        wanted = int(self._concurrency * seconds / self._mean_duration) if self._mean_duration else 0
+        prefetch = min(wanted, max(1_000 if self._round_trip >= _LONG_ROUND_TRIP else 32, 4 * self._concurrency))
         unfinished = self._running + len(self._waiting)
         room = self._concurrency + prefetch - unfinished
         return room if room > prefetch // 4 and len(self._all) - unfinished < _MAX_UNCONFIRMED else 0
@@ -100,6 +104,7 @@ class HeldRecords:
     def add(self, received: Received, now: float) -> None:
         held = Held(received.delivery, now, received.locked_at, received.delivery.lock_duration)
         self._all.add(held)
+        self._round_trip = max(0.0, now - received.locked_at)
         (self._waiting_to_run_alone if received.run_alone else self._waiting).append(held)
 
     def advance(self, now: float) -> None:

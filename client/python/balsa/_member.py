@@ -113,7 +113,7 @@ class Member:
             try:
                 self._heartbeat(coordinator)
             except BalsaError as error:
-                coordinator = error.leader if isinstance(error, AttemptError) else ""
+                coordinator = error.leader if isinstance(error, AttemptError) and error.leader != coordinator else ""
                 self._handle(error)
             except Exception as error:
                 self._fail(error)
@@ -137,6 +137,8 @@ class Member:
 
     def _heartbeat(self, coordinator: str) -> None:
         if not self._cluster.id:
+            cluster = self._cluster
+            cluster.progress.stalled([f"group {self._options.group}"], cluster.via(""), cluster.last_error)
             self._wake.wait(0.02)
             return
         options = self._options

@@ -9,7 +9,7 @@ from concurrent.futures import Future
 from functools import partial
 
 from ._appender import Appender
-from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._cluster import Cluster
 from ._deadline import expired
 from ._errors import BalsaError, of_partition
 from ._partitioner import partition_for_key
@@ -25,9 +25,10 @@ from ._records import (
     target,
 )
 from ._security import Security
-from ._send_queue import Pending
+from ._send_queue import RECORD_OVERHEAD, Pending
 from ._sender import Sender
 from ._transactions import Transactions
+from ._window import REQUEST_TIMEOUT
 from .v1 import common_pb2
 from .v1.topic_pb2 import GetTopicRequest, GetTopicResponse
 from .v1.transaction_pb2 import TransactionOffsets, WriteTransactionRequest, WriteTransactionResponse
@@ -36,8 +37,6 @@ log = logging.getLogger("balsa")
 
 # The upper bound of the broker option message.max.bytes.
 _MAX_RECORD_BYTES = 64 << 20
-# Charged per record for its future and bookkeeping, so that empty records also fill the buffer.
-_RECORD_OVERHEAD = 256
 
 
 def _encode(record: ProducerRecord | Record, partition: int | None) -> common_pb2.Record:
@@ -54,8 +53,8 @@ class Producer:
         single_address: send all requests to the bootstrap address, for a proxy or port forward.
         security: turns on TLS and identifies the client; None for plaintext.
         linger: seconds that a batch waits for more records.
-        batch_size: bytes at which a batch is sent without waiting. A record counts as its size plus 256.
-        buffer_size: bytes of unacknowledged records at which send blocks, counted in the same way.
+        batch_size: bytes at which a batch is sent without waiting. On a narrow link, batches are smaller.
+        buffer_size: bytes of unacknowledged records at which send blocks. A record counts as its size plus 256.
         max_block: seconds that send waits for metadata and buffer space.
         delivery_timeout: seconds from the creation of a batch until its records fail with TIMEOUT.
         transactional_id: enables transactions. Keep it across restarts: a new producer fences the old one.
@@ -279,7 +278,7 @@ class Producer:
     ) -> Pending:
         timestamp_ms = time.time_ns() // 1_000_000 if timestamp_ms is None else timestamp_ms
         record = _encode(Record(value, key, headers, timestamp_ms), partition)
-        size = record.ByteSize() + _RECORD_OVERHEAD
+        size = record.ByteSize() + RECORD_OVERHEAD
         if size > self._max_record:
             message = f"the record takes {size} bytes, more than buffer_size or the protocol's limit of 64 MiB"
             raise BalsaError("RECORD_TOO_LARGE", message)
@@ -297,7 +296,7 @@ class Producer:
         if partition is None and key is not None:
             partition = partition_for_key(key, topic.partitions)
         elif partition is None:
-            partition = self._next_sticky(name, topic.partitions, pending.size)
+            partition = self._next_sticky(name, topic.partitions, pending.wire_size)
         while not self._sender.offer(TopicPartition(name, partition), pending, blocking):
             yield partial(self._sender.await_room, pending.size, deadline)
 

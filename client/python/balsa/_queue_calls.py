@@ -1,13 +1,18 @@
+import math
 import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._cluster import Cluster
 from ._delivery import Acknowledgement, Delivery, Start
 from ._errors import AttemptError, of_partition
 from ._records import TopicPartition, decode
+from ._window import MIN_WINDOW, REQUEST_TIMEOUT
 from .v1 import queue_pb2
 
+_MAX_RECEIVE_BYTES = 1 << 20
+# With shorter locks, a receive takes only that fraction of the transfer window.
+_FULL_WINDOW_LOCK = 8.0
 _MAX_REASON_BYTES = 1024
 _MAX_ACKNOWLEDGEMENTS = 10_000
 # Half of the broker's limit, which leaves room for the framing and the other fields.
@@ -44,6 +49,10 @@ class QueueCalls:
         self._group = group
         self._topic = topic
         self._start = start
+        self._partitions: list[TopicPartition] = []
+        self._leaderless: set[TopicPartition] = set()
+        # One element for each receive in flight.
+        self._receives: list[None] = []
         # Discovers the other brokers.
         cluster.watch([topic])
 
@@ -57,9 +66,16 @@ class QueueCalls:
             wait_ms=int(wait * 1000),
             concurrent=concurrent,
         )
+        self._follow_metadata()
         sent_at = time.monotonic()
-        call = self._cluster.start(request, queue_pb2.ReceiveResponse, timeout=wait + REQUEST_TIMEOUT)
-        response = self._cluster.finish(call)
+        self._receives.append(None)
+        try:
+            share = min(1, self._lock_duration / _FULL_WINDOW_LOCK) / len(self._receives)
+            request.max_bytes = min(math.ceil(share * self._cluster.window("").size), _MAX_RECEIVE_BYTES)
+            call = self._cluster.start(request, queue_pb2.ReceiveResponse, "", math.inf, partitions=self._partitions)
+            response = self._cluster.finish(call)
+        finally:
+            self._receives.pop()
         lock = response.lock_ms / 1000
         self._lock_duration = lock or self._lock_duration
         received = []
@@ -76,8 +92,8 @@ class QueueCalls:
         for part in _divide([_encode(each) for each in acknowledgements]):
             request = queue_pb2.AcknowledgeRequest(group=self._group, acknowledgements=part)
             # Leaves time to get past a frozen broker before the locks expire.
-            timeout = min(REQUEST_TIMEOUT, max(1.0, self._lock_duration / 6))
-            call = self._cluster.start(request, queue_pb2.AcknowledgeResponse, timeout=timeout)
+            timeout = min(REQUEST_TIMEOUT, max(1.0, self._lock_duration / 6)) + request.ByteSize() / MIN_WINDOW
+            call = self._cluster.start(request, queue_pb2.AcknowledgeResponse, "", timeout, partitions=self._partitions)
             results: list[AttemptError | None]
             try:
                 response = self._cluster.finish(call)
@@ -91,11 +107,20 @@ class QueueCalls:
                 # An earlier attempt may have taken effect.
                 error.definitely_not_written = False
                 if error.retriable:
-                    self._cluster.avoid(call.endpoint)
+                    self._cluster.avoid(call.endpoint, error)
             errors += results
             if len(errors) == len(acknowledgements):
                 break
         return Acknowledged(errors, min(locks, default=0.0))
+
+    def _follow_metadata(self) -> None:
+        topic = self._cluster.topic(self._topic)
+        if topic and topic.partitions != len(self._partitions):
+            self._partitions = [TopicPartition(self._topic, number) for number in range(topic.partitions)]
+        # A receive succeeds as long as any partition has a leader.
+        former, self._leaderless = self._leaderless, self._cluster.leaderless
+        self._cluster.progress.succeeded(former - self._leaderless)
+        self._cluster.progress.stalled(self._leaderless, self._cluster.via(""), "no leader is known")
 
 
 def _divide(messages: list[queue_pb2.Acknowledgement]) -> Iterator[list[queue_pb2.Acknowledgement]]:

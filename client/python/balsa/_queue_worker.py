@@ -102,8 +102,6 @@ class QueueWorker:
             except AttemptError as error:
                 if not error.retriable:
                     self._fail(error)
-                elif failures % 60 == 0:
-                    log.warning("Cannot receive records, retrying: %s", error)
                 failures += 1
                 self._stopping.wait(min(error.backoff * failures, 1.0))
                 continue

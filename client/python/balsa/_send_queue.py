@@ -1,4 +1,7 @@
+import bisect
+import itertools
 import logging
+import math
 import threading
 import time
 from collections import deque
@@ -11,6 +14,10 @@ from .v1.common_pb2 import Record, RecordList, TransactionalProducer
 from .v1.produce_pb2 import PartitionWrite, ProducerSequence
 
 MAX_EPOCH = 32_767
+# Charged per record for its future and bookkeeping, so that empty records also fill the buffer.
+RECORD_OVERHEAD = 256
+# About what a record grows by in a request or a stored batch.
+_RECORD_FRAMING = 16
 _SEQUENCES = 1 << 31
 _CAUSED_BY_ONE_RECORD = {"RECORD_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
 _SEQUENCE_ERRORS = {"UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE"}
@@ -46,6 +53,10 @@ class Pending:
     size: int
     future: Future[RecordMetadata]
 
+    @property
+    def wire_size(self) -> int:
+        return self.size - RECORD_OVERHEAD + _RECORD_FRAMING
+
     def complete(self, outcome: RecordMetadata | BalsaError) -> None:
         try:
             if isinstance(outcome, BalsaError):
@@ -66,6 +77,10 @@ class Batch:
     sealed: bool = False
     maybe_written: bool = False
     last_error: BalsaError | None = None
+
+    @property
+    def wire_size(self) -> int:
+        return self.size - len(self.records) * (RECORD_OVERHEAD - _RECORD_FRAMING)
 
 
 class SendQueue:
@@ -95,7 +110,7 @@ class SendQueue:
     def append(self, pending: Pending, batch_size: int) -> bool:
         """Returns True if the record starts a new batch."""
         last = self.batches[-1] if self.batches else None
-        is_new = last is None or last.sealed or last.size + pending.size > batch_size
+        is_new = last is None or last.sealed or last.wire_size + pending.wire_size > batch_size
         if is_new:
             self.batches.append(Batch(time.monotonic()))
         self.batches[-1].records.append(pending)
@@ -109,6 +124,16 @@ class SendQueue:
 
     def use_producer_id(self, producer_id: int) -> None:
         self.producer_id, self._epoch, self._sequence = producer_id, 0, 0
+
+    def fit(self, limit: int) -> int:
+        """Splits the first batch if it exceeds limit bytes and has never been sent. Returns its bytes."""
+        batch = self.batches[0]
+        if not batch.sealed and batch.wire_size > limit and len(batch.records) > 1:
+            # Equal parts leave no small remainder, which would take a round trip of its own.
+            part = batch.wire_size / math.ceil(batch.wire_size / limit)
+            sizes = list(itertools.accumulate(each.wire_size for each in batch.records))
+            self._split(max(1, bisect.bisect(sizes, part)), sealed=False)
+        return self.batches[0].wire_size
 
     def start_attempt(self, leader: str) -> PartitionWrite:
         self.leader, self.overloaded = leader, False
@@ -145,10 +170,7 @@ class SendQueue:
             self._bump_epoch()
             return True
         if error.reason in _CAUSED_BY_ONE_RECORD and len(batch.records) > 1:
-            self.batches.popleft()
-            middle = len(batch.records) // 2
-            for half in (batch.records[middle:], batch.records[:middle]):
-                self.batches.appendleft(Batch(batch.created, half, sum(each.size for each in half), sealed=True))
+            self._split(len(batch.records) // 2, sealed=True)
             return True
         return False
 
@@ -161,6 +183,11 @@ class SendQueue:
         if batch.maybe_written and not self._transaction:
             self._bump_epoch()
         return batch
+
+    def _split(self, count: int, sealed: bool) -> None:
+        batch = self.batches.popleft()
+        for part in (batch.records[count:], batch.records[:count]):
+            self.batches.appendleft(Batch(batch.created, part, sum(each.size for each in part), sealed))
 
     def _bump_epoch(self) -> None:
         self._epoch += 1

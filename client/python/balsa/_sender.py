@@ -5,13 +5,13 @@ import time
 from collections import defaultdict
 from collections.abc import Callable
 
-from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._call import Call
+from ._cluster import Cluster
 from ._deadline import wait_until
 from ._errors import AttemptError, BalsaError, of_partition
 from ._records import RecordMetadata, TopicPartition
 from ._retry_budget import RetryBudget
 from ._send_queue import Batch, Pending, SendQueue, Transaction
-from ._transport import Call
 from .v1.produce_pb2 import InitProducerRequest, InitProducerResponse, ProduceRequest, ProduceResponse
 
 log = logging.getLogger("balsa")
@@ -145,19 +145,20 @@ class Sender:
                 results = self._cluster.finish(call).results
             except AttemptError as error:
                 for queue in queues:
-                    self._attempt_failed(queue, error)
+                    self._attempt_failed(queue, error, call.endpoint)
                 continue
             for queue, result in zip(queues, results, strict=True):
                 if result.HasField("error"):
-                    self._attempt_failed(queue, of_partition(result.error))
+                    self._attempt_failed(queue, of_partition(result.error), call.endpoint)
                 else:
+                    self._cluster.progress.succeeded([queue.partition])
                     self._budgets[queue.leader].served(queue.budgeted)
                     self._outcomes.append((queue, queue.acknowledge(), result.appended.base_offset))
 
-    def _attempt_failed(self, queue: SendQueue, error: AttemptError) -> None:
+    def _attempt_failed(self, queue: SendQueue, error: AttemptError, broker: str) -> None:
         if error.reason == "NOT_LEADER":
             self._budgets[queue.leader].served(queue.budgeted)
-        self._cluster.partition_failed(queue.partition, error)
+        self._cluster.partition_failed(queue.partition, error, broker)
         if not queue.retry(error, self._cluster.has(queue.partition)):
             self._fail(queue, error.reason, error.message)
 
@@ -182,19 +183,37 @@ class Sender:
             if queue.in_flight or not queue.batches:
                 continue
             first = queue.batches[0]
-            hurry = self._waiters or first.sealed or len(queue.batches) > 1 or first.size >= self._batch_size
+            hurry = self._waiters or first.sealed or len(queue.batches) > 1 or first.wire_size >= self._batch_size
             due = max(queue.retry_at, first.created + (0 if hurry else self._linger))
             if due <= now and self._identify(queue, now) and (leader := self._cluster.leader(queue.partition)):
                 ready[leader].append(queue)
             elif due <= now and (rejection := self._cluster.rejection(queue.partition.topic)):
                 self._fail_all(queue, rejection)
+            elif due <= now and queue.producer_id is None:
+                self._cluster.progress.stalled([queue.partition], self._cluster.via(""), self._init_error)
             waits.append(min(due - now, _TICK) if due > now else _TICK)
-        for leader, candidates in ready.items():
-            queues = self._within_budget(leader, candidates, now)
-            queues.sort(key=lambda queue: queue.batches[0].created)
+        for leader, queues in self._within_windows(ready, now).items():
             while queues and len(self._calls) < _MAX_REQUESTS_IN_FLIGHT:
                 self._start_request(leader, queues, now)
         return min(waits, default=None)
+
+    def _within_windows(self, ready: dict[str, list[SendQueue]], now: float) -> dict[str, list[SendQueue]]:
+        """Selects the oldest batches that the links have room for. Forwarded requests share a link."""
+        used: dict[str, int] = defaultdict(int)
+        for call, _ in self._calls:
+            used[call.endpoint] += call.size
+        links = {leader: (self._cluster.via(leader), self._cluster.window(leader).size) for leader in ready}
+        candidates = [(leader, queue) for leader in ready for queue in self._within_budget(leader, ready[leader], now)]
+        selected: dict[str, list[SendQueue]] = defaultdict(list)
+        for leader, queue in sorted(candidates, key=lambda candidate: candidate[1].batches[0].created):
+            broker, window = links[leader]
+            if used[broker] < window:
+                size = queue.fit(window)
+                if not used[broker] or used[broker] + size <= window:
+                    selected[leader].append(queue)
+                # Also if it has to wait, so that smaller batches do not keep passing it.
+                used[broker] += size
+        return selected
 
     def _within_budget(self, leader: str, queues: list[SendQueue], now: float) -> list[SendQueue]:
         """Omits the retries that have to wait for an overloaded leader. A new leader is tried at once."""
@@ -238,17 +257,23 @@ class Sender:
         """Sends the first batches of a prefix of ready, and removes that prefix."""
         count, size = 0, 0
         for queue in ready[:_MAX_REQUEST_WRITES]:
-            size += queue.batches[0].size
+            size += queue.batches[0].wire_size
             if count and size > _MAX_REQUEST_BYTES:
                 break
             count += 1
         queues = ready[:count]
         del ready[:count]
-        timeout = min(REQUEST_TIMEOUT, queues[0].batches[0].created + self._delivery_timeout - now)
+        oldest = queues[0].batches[0]
+        timeout = oldest.created + self._delivery_timeout - now
+        if not oldest.last_error:
+            # Behind a long backlog every batch is about to expire, and none would have the time to cross the link.
+            timeout = max(timeout, min(4 * self._cluster.window(leader).latest, self._delivery_timeout))
         request = ProduceRequest(writes=[queue.start_attempt(leader) for queue in queues])
         if self._transaction:
             request.transactional_id = self._transaction.producer.transactional_id
-        self._calls.append((self._cluster.start(request, ProduceResponse, leader, timeout, self._wake.set), queues))
+        partitions = [queue.partition for queue in queues]
+        call = self._cluster.start(request, ProduceResponse, leader, timeout, self._wake.set, partitions)
+        self._calls.append((call, queues))
 
     def _complete(self) -> None:
         """Runs the futures' callbacks without the lock. They may send, and so find the batch's memory free."""

@@ -8,10 +8,10 @@ from functools import partial
 from typing import Any, Literal, NamedTuple
 
 from .. import _producer as blocking
-from .._cluster import REQUEST_TIMEOUT
 from .._errors import BalsaError
 from .._records import GroupOffsets, Header, RecordMetadata
 from .._transactions import Transactions
+from .._window import REQUEST_TIMEOUT
 from ._client import Client, delegate, with_parameters_of
 from ._workers import Job, Workers, call_soon
 

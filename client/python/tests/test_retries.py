@@ -6,8 +6,9 @@ from concurrent.futures import Future
 from unittest.mock import Mock, patch
 
 from balsa import TopicPartition
-from balsa._send_queue import Pending
+from balsa._send_queue import RECORD_OVERHEAD, Pending
 from balsa._sender import Sender
+from balsa._window import TransferWindow
 from balsa.v1.common_pb2 import Record
 from balsa.v1.produce_pb2 import ProduceResponse
 
@@ -21,13 +22,14 @@ class RetryBudgetTest(unittest.TestCase):
         patch("threading.Thread").start()
         self.addCleanup(patch.stopall)
         cluster = Mock(leader=lambda _: self.leader, start=self.respond, finish=Future.result)
+        cluster.window.return_value = TransferWindow()
         self.sender = Sender(
-            cluster, threading.Event(), linger=0, batch_size=1, buffer_size=PARTITIONS, delivery_timeout=120
+            cluster, threading.Event(), linger=0, batch_size=1, buffer_size=1 << 20, delivery_timeout=120
         )
         self.sender._producer_id = 1
         self.futures = [Future() for _ in range(PARTITIONS)]
         for partition, future in enumerate(self.futures):
-            self.sender.offer(TopicPartition("t", partition), Pending(Record(), 1, future), True)
+            self.sender.offer(TopicPartition("t", partition), Pending(Record(), RECORD_OVERHEAD, future), True)
         for _ in range(7):
             self.round_trip()
             self.now += 1
@@ -37,6 +39,7 @@ class RetryBudgetTest(unittest.TestCase):
         for _ in request.writes:
             self.attempts += 1
             response.results.add(**{"error": {"reason": "THROTTLED"}} if leader == self.overloaded else {})
+        call.endpoint, call.size = leader, 0
         call.set_result(response)
         return call
 
@@ -56,7 +59,3 @@ class RetryBudgetTest(unittest.TestCase):
         self.leader = "b"
         self.round_trip()
         self.assertTrue(all(future.result(0) for future in self.futures))
-
-
-if __name__ == "__main__":
-    unittest.main()

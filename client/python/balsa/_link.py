@@ -1,0 +1,253 @@
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from ._call import OVERDUE_AFTER, Call, Traffic
+from ._channel import Channel
+from ._errors import AttemptError
+from ._window import MAX_PATIENCE, MIN_WINDOW, TransferWindow
+
+log = logging.getLogger("balsa")
+
+_MAX_SILENCE = 2.0
+_TCP_TIMEOUT = 3.0
+# gRPC reports these without a response from the broker.
+_LOCAL_FAILURES = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED")
+
+
+@dataclass(eq=False)
+class _Connection:
+    traffic: Traffic
+    channel: Channel
+    # When it was opened, or last delivered something.
+    heard: float
+    calls: set[Call[Any]] = field(default_factory=set)
+    probing: bool = False
+    # The following fields describe the time since heard.
+    probed: float | None = None
+    # When the broker first responded on another connection after that probe.
+    bypassed: float = math.inf
+    failed: bool = False
+    timed_out: bool = False
+
+
+class Link:
+    """The connections to one broker, and the detection of their failures. See the client contract.
+
+    The caller holds the lock, which must be reentrant.
+    """
+
+    def __init__(self, connect: Callable[[float | None], Channel], lock: AbstractContextManager[Any]) -> None:
+        self.window = TransferWindow()
+        self.unreachable = False
+        self.heard = -math.inf
+        self.needed = time.monotonic()
+        self._connect = connect
+        self._lock = lock
+        self._connections: dict[Traffic, _Connection] = {}
+        # A new connection, which shows whether the broker or only the control connection is silent.
+        self._spare: _Connection | None = None
+        # Closed when their calls have ended.
+        self._retired: list[_Connection] = []
+        # Multiples of _MAX_SILENCE: for the broker, and for a connection by the types of its requests. A small
+        # response says nothing about the time that a large one needs.
+        self._broker_patience = 1
+        self._patience: dict[type, float] = {}
+
+    @property
+    def in_doubt(self) -> bool:
+        return any(connection.probed is not None for connection in self._connections.values())
+
+    def calls(self) -> list[Call[Any]]:
+        return [call for each in (*self._connections.values(), *self._retired) for call in each.calls]
+
+    def start(self, call: Call[Any], message: bytes, timeout: float, headers: object) -> None:
+        """The window may shorten the timeout of a transfer."""
+        traffic, kind = Traffic.of(call.request), call.request.DESCRIPTOR
+        connection = self._connection(traffic, call.started, self._patience.get(type(call.request), 1))
+        call.size, call.transferred_before = len(message), self.window.transferred
+        if traffic is not Traffic.CONTROL:
+            allowance = self.window.allowance(call.size + sum(each.size for each in connection.calls))
+            timeout = min(timeout, call.wait + max(self.window.timeout, allowance))
+        call.timeout = timeout
+        connection.calls.add(call)
+        (service,) = kind.file.services_by_name.values()
+        path = f"/{service.full_name}/{kind.name.removesuffix('Request')}"
+        call.release = connection.channel.call(path, message, timeout, headers, partial(self._ended, connection, call))
+
+    def check(self, now: float, anyone_heard: float) -> None:
+        """Probes, and closes the connections that have failed. anyone_heard is the last response of any broker."""
+        for connection in (*self._connections.values(), *self._retired):
+            for call in [call for call in connection.calls if now >= call.started + call.timeout + OVERDUE_AFTER]:
+                error = AttemptError("DEADLINE_EXCEEDED", f"the request to {call.endpoint} timed out", False)
+                self._ended(connection, call, error)
+        for connection in [each for each in self._retired if not each.calls]:
+            self._retired.remove(connection)
+            connection.channel.close()
+        self._send_probes(now)
+        control = self._connections.get(Traffic.CONTROL)
+        if control and control.probed is not None:
+            self._check_control(control, control.probed, now, anyone_heard)
+        else:
+            self._drop_spare()
+        for connection in list(self._connections.values()):
+            if connection.traffic is not Traffic.CONTROL and self._is_dead(connection, now):
+                self.window.shrink()
+                self._close_dead(connection)
+
+    def excuse(self, pause: float) -> None:
+        """Discounts seconds in which this process did not run."""
+        for connection in self._connections.values():
+            if connection.probed is not None:
+                connection.probed += pause
+                connection.bypassed += pause
+
+    def renew(self) -> None:
+        """Uses new connections for further calls."""
+        self._retired += self._connections.values()
+        self._connections = {}
+        self._drop_spare()
+
+    def close(self, cause: str, reason: str = "UNAVAILABLE") -> list[threading.Thread | None]:
+        self.renew()
+        connections, self._retired = self._retired, []
+        return [_close(connection, cause, reason) for connection in connections]
+
+    def _connection(self, traffic: Traffic, now: float, patience: float = 1) -> _Connection:
+        if traffic not in self._connections:
+            tcp_timeout = _TCP_TIMEOUT * max(1, patience / 2) if traffic is Traffic.DOWNLOAD else None
+            self._connections[traffic] = _Connection(traffic, self._connect(tcp_timeout), now)
+        return self._connections[traffic]
+
+    def _send_probes(self, now: float) -> None:
+        for connection in list(self._connections.values()):
+            quiet = now >= connection.heard + OVERDUE_AFTER
+            overdue = quiet and any(call.is_overdue(now) for call in connection.calls)
+            if overdue or connection.failed or connection.probed is not None:
+                self._probe(connection, now)
+        if (self.unreachable or self.in_doubt) and now >= self.heard + OVERDUE_AFTER:
+            self._probe(self._connection(Traffic.CONTROL, now), now)
+
+    def _probe(self, connection: _Connection, now: float) -> None:
+        def ended(outcome: bytes | AttemptError) -> None:
+            with self._lock:
+                connection.probing = False
+                self._observe(connection, outcome)
+
+        if connection.probed is None:
+            connection.probed = now
+        if not connection.probing:
+            connection.probing = True
+            connection.channel.probe(ended)
+
+    def _check_control(self, control: _Connection, probed: float, now: float, anyone_heard: float) -> None:
+        if self._is_dead(control, now):
+            # A firewall usually forgets both, and a silent data connection cannot be told from a slow one.
+            for connection in list(self._connections.values()):
+                if connection.heard <= probed or connection.probed is not None:
+                    self._close_dead(connection)
+            if self._spare and self._spare.probed is None:
+                self._connections[Traffic.CONTROL], self._spare = self._spare, None
+        elif self.heard < probed:
+            silent = now >= probed + _MAX_SILENCE * self._broker_patience
+            # A response that was already on its way does not show that this client still has a network.
+            if not silent or anyone_heard < probed + OVERDUE_AFTER or (self.unreachable and not self.calls()):
+                self._probe_on_spare(probed, now)
+                return
+            self.unreachable = True
+            self._broker_patience = min(2 * self._broker_patience, MAX_PATIENCE)
+            self.close("the broker does not respond")
+
+    def _probe_on_spare(self, probed: float, now: float) -> None:
+        # TCP repeats an attempt to connect ever more slowly.
+        if self._spare and now >= self._spare.heard + _MAX_SILENCE:
+            self._drop_spare()
+        if not self._spare and now >= probed + OVERDUE_AFTER:
+            self._spare = _Connection(Traffic.CONTROL, self._connect(None), now)
+            self._probe(self._spare, now)
+
+    def _drop_spare(self) -> None:
+        if self._spare:
+            self._spare.channel.close()
+            self._spare = None
+
+    def _is_dead(self, connection: _Connection, now: float) -> bool:
+        # A broker that resumes after a pause responds on its connections in any order.
+        if connection.probed is None or now < connection.bypassed + OVERDUE_AFTER:
+            return False
+        if connection.timed_out or connection.traffic is Traffic.DOWNLOAD:
+            # The probe may wait behind a record of any size.
+            return connection.timed_out
+        patience = max((self._patience.get(type(call.request), 1) for call in connection.calls), default=1)
+        allowance = self.window.allowance(sum(call.size for call in connection.calls))
+        return now >= connection.probed + patience * _MAX_SILENCE + allowance
+
+    def _close_dead(self, connection: _Connection) -> None:
+        self._double_patience({type(call.request) for call in connection.calls})
+        del self._connections[connection.traffic]
+        _close(connection, "the connection has stopped delivering", "UNAVAILABLE")
+
+    def _double_patience(self, kinds: set[type]) -> None:
+        for kind in kinds:
+            self._patience[kind] = min(2 * self._patience.get(kind, 1), MAX_PATIENCE)
+
+    def _observe(self, connection: _Connection, outcome: bytes | AttemptError) -> None:
+        if isinstance(outcome, AttemptError) and outcome.reason in _LOCAL_FAILURES:
+            connection.failed |= outcome.reason == "UNAVAILABLE"
+            return
+        self.heard = connection.heard = time.monotonic()
+        self.unreachable = connection.failed = connection.timed_out = False
+        connection.probed, connection.bypassed = None, math.inf
+        for other in self._connections.values():
+            if other.probed is not None:
+                other.bypassed = min(other.bypassed, self.heard)
+
+    def _ended(self, connection: _Connection, call: Call[Any], outcome: bytes | AttemptError) -> None:
+        try:
+            result = call.response_type.FromString(outcome) if isinstance(outcome, bytes) else outcome
+        except Exception as error:
+            result = outcome = AttemptError("INTERNAL", f"the response of {call.endpoint} is invalid: {error}", False)
+        with self._lock:
+            if call not in connection.calls:
+                return
+            connection.calls.remove(call)
+            self._observe(connection, outcome)
+            if isinstance(outcome, bytes):
+                self._measure(connection.traffic, call, len(outcome), getattr(result, "waited_ms", None))
+            elif connection.traffic is not Traffic.CONTROL:
+                self._transfer_failed(connection, call, outcome)
+        call.complete(result)
+
+    def _measure(self, traffic: Traffic, call: Call[Any], received: int, waited_ms: int | None) -> None:
+        elapsed, wait, size = self.heard - call.started, call.wait, max(call.size, received)
+        if waited_ms:
+            elapsed, wait = elapsed - waited_ms / 1000, 0.0
+        self._broker_patience = 1
+        self._patience[type(call.request)] = min(max(1, elapsed - wait), MAX_PATIENCE) if size > MIN_WINDOW else 1
+        if traffic is not Traffic.CONTROL:
+            self.window.completed(size, call.transferred_before, elapsed, wait)
+
+    def _transfer_failed(self, connection: _Connection, call: Call[Any], error: AttemptError) -> None:
+        if error.reason == "DEADLINE_EXCEEDED":
+            self.window.expired(call.timeout - call.wait)
+            connection.timed_out = time.monotonic() >= connection.bypassed + _MAX_SILENCE
+        elif error.reason == "UNAVAILABLE" and connection.bypassed < math.inf:
+            # TCP has given up although the broker responds, perhaps because of a long queue on the link.
+            if self._connections.get(connection.traffic) is connection:
+                self.window.shrink()
+                self._double_patience({type(call.request)})
+                self._retired.append(self._connections.pop(connection.traffic))
+
+
+def _close(connection: _Connection, cause: str, reason: str) -> threading.Thread | None:
+    calls, connection.calls = connection.calls, set()
+    for call in calls:
+        log.debug("Abandoning a %s to %s: %s", type(call.request).__name__, call.endpoint, cause)
+        call.abandon(cause, reason)
+    return connection.channel.close()

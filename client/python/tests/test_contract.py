@@ -1,0 +1,176 @@
+"""The rules of docs/reference/client-contract.md."""
+
+import logging
+from unittest.mock import patch
+
+from balsa._errors import AttemptError
+from balsa._held_records import HeldRecords
+from balsa._queue_calls import QueueCalls
+from balsa.v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
+from balsa.v1.queue_pb2 import ReceiveResponse
+from simulation import BROKERS, A, B, C, Simulation
+
+logging.getLogger("balsa").addHandler(logging.NullHandler())
+
+TWELVE = [(broker, 1) for broker in BROKERS] * 4
+
+
+class EveryRole:
+    def begin(self, single_address=False):
+        self.connect(single_address)
+        self.role()
+        return self.run_for(5)
+
+    def test_fills_a_narrow_link_on_two_connections_per_broker(self):
+        self.leaders = TWELVE
+        self.assertTrue(self.begin())
+        self.assertGreater(self.run_for(20), 0.8 * self.rate)
+        self.assertEqual(6, self.opened)
+
+    def test_fills_a_narrow_link_to_a_single_address(self):
+        self.leaders = TWELVE
+        self.begin(single_address=True)
+        self.assertGreater(self.run_for(20), 0.8 * self.rate)
+        self.assertEqual([A, A], [each.endpoint for each in self.connections])
+
+    def test_follows_the_rate_of_the_link(self):
+        self.rate, self.record_size = 10_000_000, 10_000
+        self.assertGreater(self.begin(), 0.5 * self.rate)
+        self.rate = 50_000
+        self.run_for(40)
+        for _ in range(5):
+            self.assertGreater(self.run_for(4), 0.5 * self.rate)
+
+    def test_largest_record_crosses_a_very_slow_link(self):
+        self.rate, self.record_size = 20_000, 1 << 20
+        self.begin()
+        self.assertTrue(self.run_for(150))
+        self.assertGreater(self.run_for(160), 0.9 * self.rate)
+
+    def test_leaves_an_isolated_leader(self):
+        self.begin()
+        self.isolated, self.leaders = {A: self.leaders}, [(B, 2)]
+        self.run_for(3)
+        self.assertEqual(B, self.served_by)
+
+    def test_is_forwarded_to_an_unreachable_leader_until_it_responds(self):
+        self.begin()
+        self.silent.add(A)
+        self.assertTrue(self.run_for(5))
+        self.silent.clear()
+        self.run_for(3)
+        self.assertEqual(A, self.served_by)
+
+    def test_replaces_forgotten_connections(self):
+        self.begin(single_address=True)
+        for connection in self.connections:
+            connection.forgotten = True
+        self.assertTrue(self.run_for(5))
+
+    def test_replaces_a_forgotten_data_connection(self):
+        self.begin()
+        for connection in self.connections:
+            connection.forgotten = bool(connection.methods & {"Produce", "Fetch"})
+        self.assertTrue(self.run_for(8))
+
+    def test_logs_a_lasting_outage_and_its_end(self):
+        self.begin()
+        self.silent.update(BROKERS)
+        with self.assertLogs("balsa", "INFO") as logs:
+            self.run_for(70)
+            self.assertLessEqual(len(self.connections), 9)
+            self.silent.clear()
+            self.assertTrue(self.run_for(4))
+        first, second, last = [line for line in logs.output if "rogress" in line]
+        self.assertRegex(first, "No progress on t-0 for 30 s; broker a:1, last error: .")
+        self.assertIn("for 60 s", second)
+        self.assertIn("Progress on t-0 resumed after", last)
+
+
+class ProducerTest(EveryRole, Simulation):
+    role = Simulation.produce
+
+    def test_expiring_backlog_still_fills_the_link(self):
+        self.connect()
+        self.produce(delivery_timeout=5)
+        self.run_for(10)
+        self.assertGreater(self.run_for(20), 0.7 * self.rate)
+
+
+class ConsumerTest(EveryRole, Simulation):
+    role = Simulation.consume
+
+
+class RoutingTest(Simulation):
+    def commit(self):
+        return self.cluster.start(CommitOffsetsRequest(group="g"), CommitOffsetsResponse)
+
+    def test_leaves_a_broker_with_an_older_or_no_leader(self):
+        self.leaders = [(C, 2)]
+        self.connect()
+        self.isolated = {A: [(A, 1)], B: [("", 2)]}
+        for following in B, C, C:
+            self.run_for(5)
+            self.assertEqual((C, following), (self.cluster.leader(self.partitions[0]), self.cluster.via("")))
+
+    def test_forgets_a_term_that_no_broker_confirms(self):
+        self.connect()
+        self.leaders = [(B, 0)]
+        self.run_for(40)
+        self.assertEqual(B, self.cluster.leader(self.partitions[0]))
+
+    def test_waits_for_a_slow_coordinator_until_it_has_moved(self):
+        self.connect()
+        self.isolated = {A: self.leaders}
+        call = self.commit()
+        self.run_for(6)
+        self.assertFalse(call.done())
+        self.leaders = [(C, 2)]
+        self.run_for(1)
+        self.assertTrue(call.done())
+        with self.assertRaises(AttemptError) as raised:
+            call.result()
+        self.assertEqual((C, False), (raised.exception.leader, raised.exception.definitely_not_written))
+
+    def test_own_pause_is_no_failure_of_the_broker(self):
+        self.connect()
+        self.silent.add(A)
+        call = self.commit()
+        self.run_for(1.5)
+        self.now += 5
+        self.run_for(0.2)
+        self.assertFalse(call.done())
+
+    def test_stops_probing_a_broker_that_it_does_not_need(self):
+        self.connect()
+        self.silent.add(A)
+        self.run_for(90)
+        self.assertNotIn(A, [each.endpoint for each in self.connections])
+
+    def test_reconnects_to_a_single_address_that_knows_no_leader(self):
+        self.connect(single_address=True)
+        (first,) = self.connections
+        self.isolated = {A: [("", 1)]}
+        self.run_for(6)
+        self.assertNotIn(first, self.connections)
+
+
+class QueueTest(Simulation):
+    def setUp(self):
+        super().setUp()
+        self.connect()
+        self.calls = QueueCalls(self.cluster, "g", "t", 0)
+        response = ReceiveResponse(lock_ms=2_000, deliveries=[{"receipt": "r"}])
+        self.finish = patch.object(self.cluster, "finish", return_value=response).start()
+
+    def test_short_locks_take_a_fraction_of_the_window(self):
+        for expected in 128 << 10, 32 << 10:
+            self.calls.receive(1, 0)
+            self.assertEqual(expected, self.finish.call_args.args[0].request.max_bytes)
+
+    def test_prefetch_covers_the_round_trip(self):
+        for round_trip, expected in (0.001, 32), (0.08, 210), (1, 500):
+            records, now = HeldRecords(concurrency=1, retry_for=60), self.now + round_trip
+            records.add(self.calls.receive(1, 0)[0], now)
+            records.finish(records.start(now), None, now + 0.001)
+            self.assertAlmostEqual(expected, records.demand(), delta=1)
