@@ -45,6 +45,7 @@ class Call(Generic[Response]):
         # Set by the cluster: whose leaders the call depends on, and the first term of its coordinator that it has seen.
         self.partitions: Collection[TopicPartition] = ()
         self.coordinator_term: int | None = None
+        self.repeatable = True
         self._on_done = on_done
         self._outcomes: list[Response | AttemptError] = []
         self._done = threading.Event()

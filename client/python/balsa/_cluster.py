@@ -23,6 +23,8 @@ log = logging.getLogger("balsa")
 _MAX_TIMEOUT = 86_400.0
 _RECONNECT_INTERVAL = 2.0
 _MAX_BACKOFF = 1.0
+# With its id, stands for the address of a broker that lacks this client's listener.
+_UNLISTED = "broker "
 
 
 class Topic(NamedTuple):
@@ -132,7 +134,8 @@ class Cluster:
 
     def is_forwarded(self, endpoint: str) -> bool:
         """Whether the requests for this broker go through any broker."""
-        return self.single_address or not endpoint or self._transport.is_unreachable(endpoint)
+        has_address = endpoint and not endpoint.startswith(_UNLISTED)
+        return self.single_address or not has_address or self._transport.is_unreachable(endpoint)
 
     def via(self, endpoint: str) -> str:
         """Returns the address that takes the requests for a broker, or for any broker if endpoint is empty."""
@@ -274,7 +277,7 @@ class Cluster:
             try:
                 endpoint = self.leader(partition) if partition else hint
                 call = self.start(request, response, endpoint, limit, partitions=partitions)
-                broker = call.endpoint
+                broker, call.repeatable = call.endpoint, idempotent
                 result = self.finish(call)
                 check(result)
                 self.progress.succeeded(partitions)
@@ -325,12 +328,13 @@ class Cluster:
                 self._leaders.forget(name)
             for partition in () if topic is None else topic.partitions:
                 key, leader = TopicPartition(name, partition.partition), partition.leader
-                is_news = leader.endpoint != self._leaders.endpoint(key)
-                if not self._leaders.learn(key, leader.endpoint, leader.leader_epoch, now):
+                endpoint = leader.endpoint or (f"{_UNLISTED}{leader.leader_id}" if leader.leader_id >= 0 else "")
+                is_news = endpoint != self._leaders.endpoint(key)
+                if not self._leaders.learn(key, endpoint, leader.leader_epoch, now):
                     informed = False
                 elif is_news:
                     self._monitor.allow_refreshes()
-                if not leader.endpoint:
+                if not endpoint:
                     leaderless.add(key)
             self._topics[name] = known
         self.leaderless = leaderless

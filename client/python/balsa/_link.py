@@ -11,7 +11,7 @@ from typing import Any
 from ._call import OVERDUE_AFTER, Call, Traffic
 from ._channel import Channel
 from ._errors import AttemptError
-from ._window import MAX_PATIENCE, MIN_WINDOW, TransferWindow
+from ._window import MAX_PATIENCE, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
 
 log = logging.getLogger("balsa")
 
@@ -147,6 +147,9 @@ class Link:
             connection.channel.probe(ended)
 
     def _check_control(self, control: _Connection, probed: float, now: float, anyone_heard: float) -> None:
+        # A short pause of the broker must not turn an administrative change into an error.
+        if now < probed + REQUEST_TIMEOUT and not all(call.repeatable for call in control.calls):
+            return
         if self._is_dead(control, now):
             # A firewall usually forgets both, and a silent data connection cannot be told from a slow one.
             for connection in list(self._connections.values()):

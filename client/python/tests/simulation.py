@@ -74,7 +74,8 @@ class Simulation(unittest.TestCase):
     def setUp(self):
         self.now, self.rate, self.record_size = 0.0, 250_000, 1_000
         self.connections, self.opened, self.silent, self.roles = [], 0, set(), []
-        # The leader and term of each partition. The first is also the coordinator.
+        # The leader and term of each partition. The first is also the coordinator. "" is no leader, and None one
+        # without an address.
         self.leaders = [(A, 1)]
         # The brokers without peers, and the leaders that they believe in. They hold all requests but lookups.
         self.isolated = {}
@@ -145,7 +146,10 @@ class Simulation(unittest.TestCase):
 
     def serve(self, broker, method, message):
         """Returns None to hold the request."""
-        hints = [{"endpoint": each, "leader_epoch": term} for each, term in self.isolated.get(broker, self.leaders)]
+        hints = [
+            {"leader_id": -1 if each == "" else 1, "endpoint": each, "leader_epoch": term}
+            for each, term in self.isolated.get(broker, self.leaders)
+        ]
         if method == "GetMetadata":
             response = metadata_pb2.GetMetadataResponse(cluster_id="c")
             for number, endpoint in enumerate(BROKERS):

@@ -61,6 +61,10 @@ class EveryRole:
         self.run_for(3)
         self.assertEqual(A, self.served_by)
 
+    def test_is_forwarded_to_a_leader_without_an_address(self):
+        self.leaders = [(None, 1)]
+        self.assertTrue(self.begin())
+
     def test_replaces_forgotten_connections(self):
         self.begin(single_address=True)
         for connection in self.connections:
@@ -131,6 +135,15 @@ class RoutingTest(Simulation):
         with self.assertRaises(AttemptError) as raised:
             call.result()
         self.assertEqual((C, False), (raised.exception.leader, raised.exception.definitely_not_written))
+
+    def test_call_that_is_unsafe_to_repeat_waits_longer_for_a_silent_broker(self):
+        self.connect()
+        self.silent.add(A)
+        call = self.commit()
+        call.repeatable = False
+        for seconds, done in (10, False), (1, True):
+            self.run_for(seconds)
+            self.assertEqual(done, call.done())
 
     def test_own_pause_is_no_failure_of_the_broker(self):
         self.connect()
