@@ -11,7 +11,8 @@ from typing import Any
 from ._call import OVERDUE_AFTER, Call, Traffic
 from ._channel import Channel
 from ._errors import AttemptError
-from ._window import MAX_PATIENCE, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
+from ._window import INITIAL_WINDOW, MAX_PATIENCE, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
+from .v1.fetch_pb2 import FetchRequest
 
 log = logging.getLogger("balsa")
 
@@ -47,6 +48,8 @@ class Link:
         self.window = TransferWindow()
         self.unreachable = False
         self.heard = -math.inf
+        # Since when the connection that was last found dead had been silent at least; for the owner to reset.
+        self.lost_since: float | None = None
         self.needed = time.monotonic()
         self._connect = connect
         self._lock = lock
@@ -107,6 +110,11 @@ class Link:
             if connection.probed is not None:
                 connection.probed += pause
                 connection.bypassed += pause
+
+    def close_idle(self, since: float) -> None:
+        for connection in list(self._connections.values()):
+            if not connection.calls and connection.probed is None and connection.heard < since:
+                self._connections.pop(connection.traffic).channel.close()
 
     def renew(self) -> None:
         """Uses new connections for further calls."""
@@ -184,15 +192,20 @@ class Link:
         # A broker that resumes after a pause responds on its connections in any order.
         if connection.probed is None or now < connection.bypassed + OVERDUE_AFTER:
             return False
-        if connection.timed_out or connection.traffic is Traffic.DOWNLOAD:
-            # The probe may wait behind a record of any size.
-            return connection.timed_out
+        if connection.timed_out:
+            return True
+        size = sum(call.size for call in connection.calls)
+        if connection.traffic is Traffic.DOWNLOAD:
+            # The probe may wait behind one record of any size. Only a large fetch is worth repeating smaller.
+            size = sum(call.request.max_bytes for call in connection.calls if isinstance(call.request, FetchRequest))
+            if size <= INITIAL_WINDOW:
+                return False
         patience = max((self._patience.get(type(call.request), 1) for call in connection.calls), default=1)
-        allowance = self.window.allowance(sum(call.size for call in connection.calls))
-        return now >= connection.probed + patience * _MAX_SILENCE + allowance
+        return now >= connection.probed + patience * _MAX_SILENCE + self.window.allowance(size)
 
     def _close_dead(self, connection: _Connection) -> None:
         self._double_patience({type(call.request) for call in connection.calls})
+        self.lost_since = connection.probed or self.lost_since
         del self._connections[connection.traffic]
         _close(connection, "the connection has stopped delivering", "UNAVAILABLE")
 

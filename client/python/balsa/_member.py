@@ -101,7 +101,7 @@ class Member:
         self._thread.join()
 
     def _run(self) -> None:
-        coordinator = ""
+        coordinator, is_retry = "", False
         while not self._closed:
             self._wake.clear()
             if time.monotonic() >= self._poll_deadline:
@@ -111,8 +111,10 @@ class Member:
                 self._wake.wait(1)
                 continue
             try:
-                self._heartbeat(coordinator)
+                self._heartbeat(coordinator, is_retry)
+                is_retry = False
             except BalsaError as error:
+                is_retry = True
                 coordinator = error.leader if isinstance(error, AttemptError) and error.leader != coordinator else ""
                 self._handle(error)
             except Exception as error:
@@ -135,7 +137,7 @@ class Member:
             self._error, self._poll_deadline = error, 0.0
         self._reset()
 
-    def _heartbeat(self, coordinator: str) -> None:
+    def _heartbeat(self, coordinator: str, is_retry: bool) -> None:
         if not self._cluster.id:
             cluster = self._cluster
             cluster.progress.stalled([f"group {self._options.group}"], cluster.via(""), cluster.last_error)
@@ -158,6 +160,9 @@ class Member:
                 request.owned.CopyFrom(_partition_list(self._owned))
         # Two long polls must fit into a session, which is counted from when the earlier one was sent.
         hold = min(options.heartbeat_interval, options.session_timeout / 3, 30)
+        if is_retry:
+            # The failure may have used up most of the session.
+            hold = 0
         request.member_id, request.member_epoch, request.max_wait_ms = current.member_id, current.epoch, _millis(hold)
         sent = time.monotonic()
         timeout = hold + min(options.session_timeout / 3, 10)

@@ -79,6 +79,11 @@ class Transport:
             for endpoint, link in list(self._links.items()):
                 link.excuse(max(pause, 0))
                 link.check(now, heard)
+                if link.lost_since is not None:
+                    # What made a firewall forget one connection has probably affected the others.
+                    for other in self._links.values():
+                        other.close_idle(link.lost_since)
+                    link.lost_since = None
                 if link.in_doubt and now >= link.needed + _FORGET_AFTER and not link.calls():
                     self._links.pop(endpoint).close("")
             overdue = [call for link in self._links.values() for call in link.calls() if call.is_overdue(now)]

@@ -1,7 +1,7 @@
 REQUEST_TIMEOUT = 10.0
 MIN_WINDOW = 16 << 10
 MAX_PATIENCE = 32
-_INITIAL_WINDOW = 128 << 10
+INITIAL_WINDOW = 128 << 10
 _MAX_WINDOW = 32 << 20
 
 
@@ -9,7 +9,7 @@ class TransferWindow:
     """The bytes that the link to a broker carries in about a second. See the client contract. Not thread-safe."""
 
     def __init__(self) -> None:
-        self.size = _INITIAL_WINDOW
+        self.size = INITIAL_WINDOW
         self.timeout = REQUEST_TIMEOUT
         # The bytes of all completed transfers, and the seconds of the latest.
         self.transferred = 0
@@ -36,7 +36,7 @@ class TransferWindow:
         self.shrink()
 
     def shrink(self) -> None:
-        self._resize(min(self.size / 2, _INITIAL_WINDOW))
+        self._resize(min(self.size / 2, INITIAL_WINDOW))
 
     def _resize(self, size: float) -> None:
         self.size = int(min(max(size, MIN_WINDOW), _MAX_WINDOW))

@@ -7,6 +7,7 @@ from balsa._errors import AttemptError
 from balsa._held_records import HeldRecords
 from balsa._queue_calls import QueueCalls
 from balsa.v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
+from balsa.v1.produce_pb2 import ProduceRequest, ProduceResponse
 from balsa.v1.queue_pb2 import ReceiveResponse
 from simulation import BROKERS, A, B, C, Simulation
 
@@ -104,10 +105,16 @@ class ProducerTest(EveryRole, Simulation):
 class ConsumerTest(EveryRole, Simulation):
     role = Simulation.consume
 
+    def test_repeats_a_large_fetch_smaller_before_its_timeout(self):
+        self.rate, self.record_size = 10_000_000, 100_000
+        self.begin()
+        self.rate = 250_000
+        self.assertTrue(self.run_for(7))
+
 
 class RoutingTest(Simulation):
     def commit(self):
-        return self.cluster.start(CommitOffsetsRequest(group="g"), CommitOffsetsResponse)
+        return self.cluster.start(CommitOffsetsRequest(group="g"), CommitOffsetsResponse, timeout=60)
 
     def test_leaves_a_broker_with_an_older_or_no_leader(self):
         self.leaders = [(C, 2)]
@@ -144,6 +151,16 @@ class RoutingTest(Simulation):
         for seconds, done in (10, False), (1, True):
             self.run_for(seconds)
             self.assertEqual(done, call.done())
+
+    def test_replaces_idle_connections_with_a_forgotten_one(self):
+        self.connect()
+        self.cluster.start(ProduceRequest(), ProduceResponse, B)
+        self.run_for(1)
+        for connection in self.connections:
+            connection.forgotten = True
+        self.commit()
+        self.run_for(3)
+        self.assertFalse(any(each.forgotten for each in self.connections))
 
     def test_own_pause_is_no_failure_of_the_broker(self):
         self.connect()
