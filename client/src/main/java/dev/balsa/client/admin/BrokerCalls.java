@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,17 @@ final class BrokerCalls implements AutoCloseable {
         } catch (RejectedException rejected) {
             throw rejected.toException();
         }
+    }
+
+    /** Repeats a read on a second broker if the response is incomplete, since the first may have lost its peers. */
+    <Q, R> R callPreferring(MethodDescriptor<Q, R> method, Q request, Predicate<R> isComplete) {
+        R response = call(method, request);
+        List<String> brokers = snapshot();
+        if (isComplete.test(response) || brokers.size() < 2) {
+            return response;
+        }
+        deprioritize(brokers.get(0));
+        return call(method, request);
     }
 
     /**

@@ -45,9 +45,10 @@ public final class GroupAdmin {
     }
 
     private ListGroupsResponse page(String token) {
-        ListGroupsResponse page = calls.call(
+        ListGroupsResponse page = calls.callPreferring(
                 GroupServiceGrpc.getListGroupsMethod(),
-                ListGroupsRequest.newBuilder().setPageToken(token).build());
+                ListGroupsRequest.newBuilder().setPageToken(token).build(),
+                response -> response.getUnreachablePartitionsCount() == 0);
         if (page.getUnreachablePartitionsCount() > 0) {
             throw new BalsaException(
                     "NO_LEADER",

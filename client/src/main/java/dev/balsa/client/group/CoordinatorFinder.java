@@ -139,12 +139,12 @@ final class CoordinatorFinder {
                 return;
             }
             LeaderHint hint = response.value().getCoordinator();
-            if (hint.getLeaderId() < 0 || hint.getEndpoint().isEmpty()) {
+            if (Leader.endpointOf(hint).isEmpty()) {
                 calls.network().tryAnotherBrokerAt(endpoint);
                 return;
             }
             lastFailure = null;
-            Leader leader = new Leader(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch());
+            Leader leader = new Leader(hint.getLeaderId(), Leader.endpointOf(hint), hint.getLeaderEpoch());
             coordinator.update(leader);
             if (coordinator.reachable(sentAtMs) != null) {
                 lookupRequested = false;

@@ -138,7 +138,8 @@ final class Membership {
     private void heartbeat(long nowMs) {
         dueMs = Long.MAX_VALUE;
         inFlight++;
-        boolean isUrgent = state == State.JOINING || knownSubscriptionVersion != subscriptionVersion;
+        // After a failure, the session may not last for another long poll.
+        boolean isUrgent = state == State.JOINING || failures > 0 || knownSubscriptionVersion != subscriptionVersion;
         int holdMs = isUrgent ? 0 : Math.min(Math.min(intervalMs, sessionTimeoutMs / 3), MAX_HOLD_MS);
         GroupHeartbeatRequest.Builder request = GroupHeartbeatRequest.newBuilder()
                 .setGroup(options.group())

@@ -128,6 +128,12 @@ final class BrokerMonitor {
         probes.abort("the broker is unreachable");
     }
 
+    void closeIdle(long sinceMs) {
+        connections.stream()
+                .filter(connection -> !connection.hasWork() && connection.receivedAtMs() < sinceMs)
+                .forEach(Connection::reconnect);
+    }
+
     void reconnect() {
         connections.forEach(Connection::reconnect);
     }

@@ -13,14 +13,20 @@ import dev.balsa.proto.v1.ReceiveRequest;
  * @param waitMs the time for which the broker may hold the response back
  * @param uploadBytes the size of a request that may be large; otherwise 0
  * @param isDownload whether the response may be large, so that the timeout counts from its latest byte
+ * @param fetchBytes the size limit of a fetch that could be repeated with a lower one; otherwise 0
  */
-record CallProfile(long waitMs, int uploadBytes, boolean isDownload) {
+record CallProfile(long waitMs, int uploadBytes, boolean isDownload, int fetchBytes) {
     /** For streams and probes. */
     static final CallProfile NEVER_OVERDUE = new CallProfile(Ticker.NEVER, 0, false);
 
+    private CallProfile(long waitMs, int uploadBytes, boolean isDownload) {
+        this(waitMs, uploadBytes, isDownload, 0);
+    }
+
     static CallProfile of(Object request) {
         if (request instanceof FetchRequest fetch) {
-            return new CallProfile(fetch.getMaxWaitMs(), 0, true);
+            boolean canShrink = fetch.getMaxBytes() > Math.max(TransferWindow.INITIAL_BYTES, fetch.getMinBytes());
+            return new CallProfile(fetch.getMaxWaitMs(), 0, true, canShrink ? fetch.getMaxBytes() : 0);
         } else if (request instanceof ReceiveRequest receive) {
             return new CallProfile(receive.getWaitMs(), 0, true);
         } else if (request instanceof GroupHeartbeatRequest heartbeat) {

@@ -20,7 +20,8 @@ public final class ClientNetwork implements AutoCloseable {
     /** The number of other brokers that are probed when one is silent. */
     private static final int PROBED_BROKERS = 2;
 
-    private static final long RECONNECT_INTERVAL_MS = 2_000;
+    private static final long MIN_RECONNECT_MS = 2_000;
+    private static final long MAX_RECONNECT_MS = 30_000;
 
     private final ChannelFactory factory;
     private final List<String> bootstrap;
@@ -33,7 +34,8 @@ public final class ClientNetwork implements AutoCloseable {
 
     private final AtomicBoolean forwarded = new AtomicBoolean();
     private volatile List<String> brokers;
-    private volatile long reconnectAtMs = Long.MIN_VALUE;
+    private long reconnectAtMs = -Ticker.NEVER;
+    private long reconnectDelayMs;
     private volatile boolean closed;
 
     /**
@@ -81,7 +83,7 @@ public final class ClientNetwork implements AutoCloseable {
     }
 
     synchronized Connection newConnection(String endpoint, ChannelFactory channels) {
-        Connection connection = new Connection(endpoint, channels, clock, ticker);
+        Connection connection = new Connection(endpoint, channels, clock, ticker, this::closeIdle);
         monitor(endpoint).add(connection);
         if (closed) {
             connection.close();
@@ -91,7 +93,7 @@ public final class ClientNetwork implements AutoCloseable {
 
     private synchronized BrokerMonitor monitor(String endpoint) {
         return monitors.computeIfAbsent(
-                endpoint, key -> new BrokerMonitor(new Connection(key, factory, clock, ticker), ticker));
+                endpoint, key -> new BrokerMonitor(new Connection(key, factory, clock, ticker, sinceMs -> {}), ticker));
     }
 
     public boolean isSingleAddress() {
@@ -125,7 +127,7 @@ public final class ClientNetwork implements AutoCloseable {
 
     /** Returns the current way to the leader or coordinator with this address. */
     public Route route(String leader) {
-        if (!singleAddress && !isUnreachable(leader)) {
+        if (!singleAddress && Leader.hasAddress(leader) && !isUnreachable(leader)) {
             return new Route(leader, leader, false);
         }
         List<String> reachable =
@@ -151,11 +153,25 @@ public final class ClientNetwork implements AutoCloseable {
 
     /** In single-address mode, reconnects at a bounded rate, so that a load balancer can choose another broker. */
     public void tryAnotherBrokerAt(String endpoint) {
-        long nowMs = clock.nowMs();
-        if (singleAddress && nowMs >= reconnectAtMs) {
-            reconnectAtMs = nowMs + RECONNECT_INTERVAL_MS;
+        if (singleAddress && mayReconnect(clock.nowMs())) {
             monitor(endpoint).reconnect();
         }
+    }
+
+    /** Backs off, because no broker helps with a partition that has lost its majority. */
+    private synchronized boolean mayReconnect(long nowMs) {
+        if (nowMs < reconnectAtMs) {
+            return false;
+        }
+        boolean isNewFailure = nowMs - reconnectAtMs > MAX_RECONNECT_MS;
+        reconnectDelayMs = isNewFailure ? MIN_RECONNECT_MS : Math.min(MAX_RECONNECT_MS, reconnectDelayMs * 3 / 2);
+        reconnectAtMs = nowMs + reconnectDelayMs;
+        return true;
+    }
+
+    /** A firewall that has forgotten one connection has probably forgotten the idle ones too. */
+    private void closeIdle(long sinceMs) {
+        monitors.values().forEach(monitor -> monitor.closeIdle(sinceMs));
     }
 
     private boolean hasWork() {

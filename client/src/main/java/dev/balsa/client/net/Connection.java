@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ public final class Connection {
     private final ChannelFactory factory;
     private final ClientClock clock;
     private final Ticker ticker;
+    private final LongConsumer onDead;
     private final TransferWindow window = new TransferWindow();
     private final Set<MonitoredCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger doublings = new AtomicInteger();
@@ -61,7 +63,9 @@ public final class Connection {
     private long brokerRespondedAtMs;
     private long probeDelayMs;
 
-    Connection(String endpoint, ChannelFactory factory, ClientClock clock, Ticker ticker) {
+    /** @param onDead receives the time since which the connection was silent */
+    Connection(String endpoint, ChannelFactory factory, ClientClock clock, Ticker ticker, LongConsumer onDead) {
+        this.onDead = onDead;
         this.endpoint = endpoint;
         this.factory = factory;
         this.clock = clock;
@@ -103,6 +107,16 @@ public final class Connection {
     /** Returns the milliseconds to allow for sending a request, whose progress gRPC does not reveal. */
     public long uploadTimeMs(long sizeBytes) {
         return (UPLOAD_MS_PER_WINDOW * sizeBytes / window.bytes()) << doublings.get();
+    }
+
+    /** Returns whether the call's channel has been replaced, so that probes no longer cover it. */
+    public static boolean isRetired(ClientCall<?, ?> call) {
+        return call instanceof MonitoredCall<?, ?> monitored && monitored.isRetired();
+    }
+
+    /** Returns the milliseconds of silence after which a call on a replaced channel is abandoned. */
+    public long retiredTimeoutMs() {
+        return OVERDUE_MS + (SILENCE_LIMIT_MS << doublings.get());
     }
 
     /** Returns whether a response is arriving, however slowly. */
@@ -210,6 +224,11 @@ public final class Connection {
      */
     boolean tick(long nowMs, long brokerReceivedAtMs) {
         calls.forEach(call -> call.checkTimeout(nowMs));
+        if (calls.stream().anyMatch(call -> call.isOversized(nowMs))) {
+            // Cancelling the call would leave its bytes in the socket's buffers, ahead of the retry.
+            window.onTimeout();
+            abort("the link to " + endpoint + " has become too slow for the size of a fetch");
+        }
         boolean wasLost = lost.getAndSet(false);
         if (receivedAtMs >= probedAtMs || !probeInFlight) {
             probedAtMs = Ticker.NEVER;
@@ -233,6 +252,7 @@ public final class Connection {
             brokerRespondedAtMs = Math.min(brokerRespondedAtMs, nowMs);
         }
         if (nowMs - probedAtMs >= silenceLimitMs() + probeDelayMs && nowMs - brokerRespondedAtMs >= GRACE_MS) {
+            onDead.accept(probedAtMs);
             onTimeout();
             abort("the connection to " + endpoint + " is silent, although the broker responds on another one");
         }

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
     /** The longest that a long response may pause, beyond the usual limit, while TCP recovers from losses. */
     private static final long MAX_PAUSE_MS = 10_000;
+    /** The time after which the rate of a response is known. */
+    private static final long SAMPLE_MS = 3_000;
+
+    private static final long MAX_FETCH_MS = 12_000;
 
     private final Connection connection;
     private final ManagedChannel channel;
@@ -98,10 +102,26 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
         return connection.uploadTimeMs(profile.uploadBytes()) + Math.min(MAX_PAUSE_MS, receivingMs);
     }
 
+    boolean isRetired() {
+        return channel.isShutdown();
+    }
+
+    /** Returns whether a fetch that was sized for a much faster link is arriving. */
+    boolean isOversized(long nowMs) {
+        long elapsedMs = nowMs - firstByteAtMs;
+        return abortedWith == null
+                && isReceiving(nowMs)
+                && elapsedMs >= SAMPLE_MS
+                && profile.fetchBytes() * elapsedMs > receivedBytes.get() * MAX_FETCH_MS
+                && receivedBytes.get() < profile.fetchBytes() / 2;
+    }
+
     void checkTimeout(long nowMs) {
-        long sinceMs = lastByteAtMs == Ticker.NEVER ? sentAtMs : Math.max(sentAtMs, lastByteAtMs);
-        if (profile.isDownload() && abortedWith == null && nowMs - sinceMs > timeoutMs) {
-            String message = "no response from " + connection.endpoint() + " within " + timeoutMs + " ms";
+        long silentMs = nowMs - (lastByteAtMs == Ticker.NEVER ? sentAtMs : Math.max(sentAtMs, lastByteAtMs));
+        boolean hasExpired = (profile.isDownload() && silentMs > timeoutMs)
+                || (isRetired() && silentMs >= profile.waitMs() + connection.retiredTimeoutMs() + probeDelayMs());
+        if (hasExpired && abortedWith == null) {
+            String message = "no response from " + connection.endpoint() + " for " + silentMs + " ms";
             abortedWith = Status.DEADLINE_EXCEEDED.withDescription(message);
             connection.window().onTimeout();
             cancel(message, null);

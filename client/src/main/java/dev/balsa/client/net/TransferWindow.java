@@ -2,7 +2,7 @@ package dev.balsa.client.net;
 
 /** Estimates the bytes that a connection transfers in a second, from its completed transfers. Thread-safe. */
 public final class TransferWindow {
-    private static final int INITIAL_BYTES = 128 << 10;
+    static final int INITIAL_BYTES = 128 << 10;
     private static final int MIN_BYTES = 16 << 10;
     private static final int MAX_BYTES = 32 << 20;
     /** A burst passes a rate limiter at full speed, so a small transfer says little about a large one. */

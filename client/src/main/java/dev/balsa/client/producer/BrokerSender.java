@@ -73,8 +73,6 @@ final class BrokerSender implements ProduceStream.Listener {
     /** When the oldest request got its turn. On a slow link, it has waited behind the earlier ones until then. */
     private long oldestSinceMs;
 
-    private boolean forwardingFailed;
-
     BrokerSender(String endpoint, BrokerChannels channels, Inbox inbox, SenderContext context) {
         this.endpoint = endpoint;
         this.channels = channels;
@@ -118,7 +116,7 @@ final class BrokerSender implements ProduceStream.Listener {
             if (countInFlight(nowMs) >= context.settings().maxInFlight()) {
                 return nextStallMs(nowMs);
             }
-            if (stream != null && (forwardingFailed || !stream.route().equals(channels.network().route(endpoint)))) {
+            if (stream != null && (stream.isRetired() || !stream.route().equals(channels.network().route(endpoint)))) {
                 if (!requests.values().stream().allMatch(SentRequest::isDone)) {
                     // Batches on a second stream could overtake these.
                     break;
@@ -179,7 +177,6 @@ final class BrokerSender implements ProduceStream.Listener {
         }
         lastActivityMs = nowMs;
         firstMessage = true;
-        forwardingFailed = false;
     }
 
     private void sendOne(ProduceStream target, long nowMs) {
@@ -288,7 +285,6 @@ final class BrokerSender implements ProduceStream.Listener {
             if (from.route().isForwarded() && indexed.getResult().hasError()) {
                 BrokerFailure failure = BrokerFailure.of(indexed.getResult().getError());
                 channels.network().onFailure(from.route(), failure);
-                forwardingFailed |= failure.isUnavailable();
             }
         }
         // Update metrics before completing batches, since a waiting thread may read them immediately.
@@ -407,6 +403,9 @@ final class BrokerSender implements ProduceStream.Listener {
         }
         long sinceMs = oldest == null ? lastActivityMs : Math.max(oldest.sentAtMs(), oldestSinceMs);
         long timeoutMs = context.settings().requestTimeoutMs();
+        if (stream.isRetired()) {
+            timeoutMs = Math.min(timeoutMs, connection.retiredTimeoutMs());
+        }
         if (nowMs - sinceMs >= timeoutMs + connection.uploadTimeMs(oldestBytes)) {
             abortStream("no response from " + endpoint + " within " + timeoutMs + " ms", nowMs);
         }

@@ -8,6 +8,7 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
@@ -29,6 +30,7 @@ final class ProduceStream {
 
     private final ClientNetwork.Route route;
     private final Connection connection;
+    private final ClientCall<ProduceStreamRequest, ProduceStreamResponse> call;
     private final Inbox inbox;
     private final Listener listener;
     private @Nullable ClientCallStreamObserver<ProduceStreamRequest> requests;
@@ -36,20 +38,25 @@ final class ProduceStream {
     private ProduceStream(ClientNetwork.Route route, Connection connection, Inbox inbox, Listener listener) {
         this.route = route;
         this.connection = connection;
+        this.call = connection.newStream(
+                ProduceServiceGrpc.getProduceStreamMethod(),
+                CallOptions.DEFAULT.withOnReadyThreshold(ON_READY_THRESHOLD_BYTES));
         this.inbox = inbox;
         this.listener = listener;
     }
 
     static ProduceStream open(ClientNetwork.Route route, Connection connection, Inbox inbox, Listener listener) {
         ProduceStream stream = new ProduceStream(route, connection, inbox, listener);
-        CallOptions options = CallOptions.DEFAULT.withOnReadyThreshold(ON_READY_THRESHOLD_BYTES);
-        ClientCalls.asyncBidiStreamingCall(
-                connection.newStream(ProduceServiceGrpc.getProduceStreamMethod(), options), stream.new Responses());
+        ClientCalls.asyncBidiStreamingCall(stream.call, stream.new Responses());
         return stream;
     }
 
     ClientNetwork.Route route() {
         return route;
+    }
+
+    boolean isRetired() {
+        return Connection.isRetired(call);
     }
 
     Connection connection() {

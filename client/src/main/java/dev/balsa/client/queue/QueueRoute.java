@@ -3,6 +3,7 @@ package dev.balsa.client.queue;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataRequest;
@@ -121,7 +122,7 @@ final class QueueRoute {
     private static List<String> leaders(GetMetadataResponse metadata) {
         return metadata.getTopicsList().stream()
                 .flatMap(topic -> topic.getPartitionsList().stream())
-                .map(partition -> partition.getLeader().getEndpoint())
+                .map(partition -> Leader.endpointOf(partition.getLeader()))
                 .toList();
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.ScriptedNetwork;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.Backoff;
@@ -19,11 +20,13 @@ import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.Reason;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
@@ -117,8 +120,47 @@ class ClientContractTest {
     }
 
     @Test
+    void forgottenConnectionTakesTheIdleOnesWithIt() {
+        ManagedChannel idle = channels.get("b").channel();
+        fetch(FETCH);
+        wire.forgetConnections();
+        failsAfter(2_500);
+        assertTrue(idle.isShutdown());
+    }
+
+    @Test
+    void probesOnANewChannelDoNotCoverTheOldOne() {
+        fetch(FETCH);
+        channels.get("a").reconnect();
+        failsAfter(2_500);
+    }
+
+    @Test
+    void forwardsToALeaderWithoutAnAddress() {
+        var metadata = GetMetadataResponse.newBuilder();
+        metadata.addTopicsBuilder().setName("t").addPartitionsBuilder().getLeaderBuilder().setLeaderEpoch(1);
+        MetadataCache cache = new MetadataCache();
+        cache.update(metadata.build());
+        Leader leader = Objects.requireNonNull(cache.leader(new TopicPartition("t", 0)));
+        assertTrue(network.route(leader.endpoint()).isForwarded());
+    }
+
+    @Test
+    void abandonsAFetchThatWasSizedForAFasterLink() {
+        assertEquals(4 << 20, windowAfter(1 << 20, 1));
+        var call = fetch(FETCH.toBuilder().setMaxBytes(4 << 20).build());
+        for (int tick = 0; tick < 30; tick++) {
+            assertEquals(List.of(), failures);
+            call.deliver(8 << 10);
+            wire.run(100);
+        }
+        assertEquals(1, failures.size());
+        assertEquals(128 << 10, channels.get("a").window().bytes());
+    }
+
+    @Test
     void responseMayTakeAnyTimeWhileItArrives() {
-        var call = fetch(FETCH);
+        var call = fetch(FETCH.toBuilder().setMaxBytes(128 << 10).build());
         wire.silence("a");
         for (int second = 0; second < 1_024; second++) {
             call.deliver(1 << 10);
