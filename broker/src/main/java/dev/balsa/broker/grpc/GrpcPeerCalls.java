@@ -37,7 +37,7 @@ public record GrpcPeerCalls(
         IntPredicate waitsForReady)
         implements PeerCalls {
     /** Holds the largest entry. */
-    private static final int MAX_RESPONSE_BYTES = 96 << 20;
+    static final int MAX_RESPONSE_BYTES = 96 << 20;
 
     private static final long UNKNOWN_ADDRESS_RETRY_MS = 200;
 

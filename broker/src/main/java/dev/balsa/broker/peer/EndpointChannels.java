@@ -57,6 +57,17 @@ public final class EndpointChannels implements BrokerChannels, AutoCloseable {
         return channel;
     }
 
+    /** Fails the calls in flight to a broker. The next call connects again. */
+    public void abort(int brokerId) {
+        Open open;
+        synchronized (this) {
+            open = channels.remove(brokerId);
+        }
+        if (open != null) {
+            open.channel().shutdownNow();
+        }
+    }
+
     /** Cancels in-flight calls. */
     @Override
     public synchronized void close() {

@@ -81,7 +81,7 @@ public final class Broker implements AutoCloseable {
                     new Monitors(),
                     fatal,
                     resources);
-            replication = new Replication(context, metadata, node.prober(), membership.detector());
+            replication = new Replication(context, metadata, node.prober(), node.routes(), membership.detector());
             features = Features.of(context, metadata);
             machines = new StateMachines(context, metadata, replication, features);
             control = new ControlPlane(

@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.cluster.health.RackHealth;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
@@ -16,6 +15,7 @@ import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.cluster.health.LoadMonitor;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
+import dev.balsa.broker.cluster.health.RackHealth;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;
@@ -157,6 +157,7 @@ final class ControlPlane {
                 identity.brokerId(),
                 addresses,
                 transport::isConnected,
+                id -> node.routes().hasDetour(addresses.endpoint(id)),
                 peers.health,
                 task -> threads.scheduleUnlessStopped(task, 0));
         logStarts = new LogStartPoller(

@@ -116,6 +116,7 @@ final class Listeners {
         var receiver = context.dependencies().platform().peerListener(replication.host);
         builder.addService(replication.transport.start(context.faults().wrap(receiver)))
                 .addService(node.handOverPeerListener())
+                .addService(control.peers.detourService(layer.memory()))
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()));
         control.peers.handlers.addTo(builder, connections);

@@ -11,6 +11,7 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.peer.PeerRoutes;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -19,6 +20,7 @@ import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.Provisioning;
 import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.broker.peer.Traffic;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -61,6 +63,7 @@ public final class Node implements AutoCloseable {
     private final BrokerSecurity security;
     private final BrokerNetwork network;
     private final ScheduledExecutorService thread;
+    private final PeerRoutes routes = new PeerRoutes();
     private final Prober prober;
     private final DiscoveryService service;
 
@@ -105,7 +108,7 @@ public final class Node implements AutoCloseable {
         network = opened.add("network threads", platform.network(security));
         thread = dependencies.platform().timer("balsa-node");
         opened.onClose("node thread", thread::shutdown);
-        prober = opened.add("probes", new Prober(network.calls()::open, this::submit));
+        prober = opened.add("probes", new Prober(routes.follow(Traffic.CALLS, network.calls())::open, this::submit));
         service = new DiscoveryService(this::submit, this::respond);
     }
 
@@ -202,6 +205,10 @@ public final class Node implements AutoCloseable {
 
     Prober prober() {
         return prober;
+    }
+
+    PeerRoutes routes() {
+        return routes;
     }
 
     HttpBudget httpBudget() {

@@ -7,6 +7,7 @@ import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.peer.PeerRoutes;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.broker.peer.transport.PeerIdentity;
@@ -22,6 +23,7 @@ import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.ScheduledExecutorService;
 
 /** Owns the Raft host, the peer transport, and this broker's view of peer addresses and Raft group leaders. */
 final class Replication {
@@ -35,12 +37,15 @@ final class Replication {
     final ClusterAddresses addresses;
     final GrpcPeerTransport transport;
     final MultiRaftHost host;
+
+    /** Stops with the transport. */
+    final ScheduledExecutorService peerTimer;
     private final InSyncAnnouncer inSync;
     private final BrokerContext context;
     private final int maxBatchBytes;
     private volatile MetadataImage lastImage = MetadataImage.EMPTY;
 
-    Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
+    Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerRoutes routes, PeerAdmission admission) {
         this.context = context;
         BrokerPlatform platform = context.dependencies().platform();
         maxBatchBytes = BatchLimit.bytesFor(context.heap(), platform.directMemoryBytes());
@@ -50,8 +55,9 @@ final class Replication {
         electionLog = new ElectionLog(elections, metadata::image, context.clock());
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
+        peerTimer = platform.timer("balsa-peers");
         transport =
-                context.resources().add("peer transport", openTransport(admission.withMaxBatchBytes(maxBatchBytes)));
+                context.resources().add("peer transport", openTransport(routes, admission.withMaxBatchBytes(maxBatchBytes)));
         host = context.resources().add("Raft host", openHost(metadata));
         inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
     }
@@ -97,15 +103,15 @@ final class Replication {
         return maxBytes == 0 ? BatchLimit.HIGHEST : BatchLimit.ofMemory(brokerId, maxBytes);
     }
 
-    private GrpcPeerTransport openTransport(PeerAdmission admission) {
+    private GrpcPeerTransport openTransport(PeerRoutes routes, PeerAdmission admission) {
         ReplicaId self = context.storage().self();
         return new GrpcPeerTransport(
                 new PeerIdentity(context.identity().clusterId(), self.brokerId(), self.incarnation()),
                 addresses,
                 admission,
                 leaderships,
-                context.network().raftChannels(TransportSettings.DEFAULT),
-                context.dependencies().platform().timer("balsa-peers"),
+                context.network().raftChannels(TransportSettings.DEFAULT).following(routes),
+                peerTimer,
                 TransportSettings.DEFAULT,
                 context.clock(),
                 new Random(context.dependencies().seeds().getAsLong()));

@@ -3,7 +3,6 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.produce.ProducerIds;
-import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicVisibility;
@@ -43,10 +42,9 @@ record TransactionLayer(
         PeerCalls peers = control.peers.control;
         var router =
                 new TransactionRouter(brokerId, topic, control.leaders, machines.transactions, metadata, producerIds);
-        var intermediaries = new Intermediaries(brokerId, metadata, control.leaders);
-        var registrar = new ParticipantRegistrar(router, peers, intermediaries, context.clock());
+        var registrar = new ParticipantRegistrar(router, peers, context.clock());
         var markers = new MarkerRouter(
-                brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers, intermediaries);
+                brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
         var unfinished =
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);

@@ -38,7 +38,8 @@ public enum Invariant implements Counter {
     VERIFICATION,
     SCRUB,
     ONE_STORE,
-    OVERLOAD;
+    OVERLOAD,
+    PARTIAL_PARTITION;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -71,7 +71,9 @@ public enum Feature {
     /** Replicas halt, and are reopened or rebuilt. */
     HALTS(0.25),
     /** Work takes CPU time, and floods meet brokers that are short of CPU or bandwidth. */
-    OVERLOAD(0.1);
+    OVERLOAD(0.1),
+    /** After the faults, links between brokers stay broken until every broker has served every kind of request. */
+    PARTIAL_PARTITION(0.2);
 
     private final double probability;
 

@@ -57,6 +57,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (cluster.has(Feature.OVERLOAD)) {
             all.add(new OverloadWorkload(cluster));
         }
+        if (cluster.has(Feature.PARTIAL_PARTITION)) {
+            all.add(new PartialPartitionCheck(cluster));
+        }
         if (cluster.has(Feature.TIERING) || backups != null) {
             all.add(new StoreWorkload(cluster));
         }

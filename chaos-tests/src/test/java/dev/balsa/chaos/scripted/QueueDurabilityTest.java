@@ -135,8 +135,7 @@ class QueueDurabilityTest {
         int stale = controller % 3 + 1;
         int informed = stale % 3 + 1;
         topic.moveLeaderTo(informed);
-        cluster.cut(stale, controller);
-        cluster.cut(controller, stale);
+        cluster.cutMetadata(stale);
         var _ = new TextCalls(cluster, informed).call(QueueServiceGrpc.getDeleteQueueMethod(), QUEUE);
         cluster.await("the queue's state is deleted", () -> !hasQueueState(topic, informed));
         cluster.via(informed).transferLeadership("jobs", 0, stale);

@@ -135,8 +135,7 @@ class RetentionEvidenceTest {
         int leader = controller % 3 + 1;
         create("sized", leader, Map.of("segment.bytes", "1MiB", "retention.bytes", "1MiB"));
         create("keyed", leader, Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000"));
-        cluster.cut(leader, controller);
-        cluster.cut(controller, leader);
+        cluster.cutMetadata(leader);
         cluster.via(controller).alterTopic("sized", "retention.bytes", "-1");
         cluster.via(controller).alterTopic("keyed", "cleanup.policy", "delete");
 

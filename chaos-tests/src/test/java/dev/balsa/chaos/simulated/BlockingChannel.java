@@ -26,9 +26,13 @@ final class BlockingChannel extends Channel {
     private final SimulatedChannel channel;
 
     BlockingChannel(SimulatedNetwork network, int host) {
+        this(network, host, Hosts.listener(host));
+    }
+
+    BlockingChannel(SimulatedNetwork network, int host, String endpoint) {
         world = network.world();
         SimulatedProcess client = SimulatedProcess.plain(world.queue(), Hosts.FIRST_CLIENT + host);
-        channel = new SimulatedChannel(network, client, Hosts.listener(host), CONNECTION_TIMEOUTS);
+        channel = new SimulatedChannel(network, client, endpoint, CONNECTION_TIMEOUTS);
     }
 
     @Override

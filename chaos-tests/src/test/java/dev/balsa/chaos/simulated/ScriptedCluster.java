@@ -183,6 +183,11 @@ public final class ScriptedCluster {
         }
     }
 
+    /** Drops the messages of the metadata log from and to a broker, on any route, until {@link #heal}. */
+    public void cutMetadata(int id) {
+        network.cutMetadata(id);
+    }
+
     /** Delays the packets from one broker to another until {@link #heal}. */
     public void delay(int from, int to, Duration delay) {
         network.link(from, to).add(new SimulatedLink.Degradation(Math.toIntExact(delay.toMillis()), 0, 0, 0));
@@ -196,6 +201,7 @@ public final class ScriptedCluster {
     /** Ends all network partitions, delays and rate limits. */
     public void heal() {
         for (ScriptedBroker from : brokers) {
+            network.healMetadata(from.id());
             for (ScriptedBroker to : brokers) {
                 SimulatedLink link = network.link(from.id(), to.id());
                 link.removeDegradations();
@@ -303,5 +309,17 @@ public final class ScriptedCluster {
     /** Returns a hash of all events so far, which is the same in every run of a scenario and seed. */
     long traceHash() {
         return world.trace().hash();
+    }
+
+    /** Connects to a broker's Kafka listener, after {@link #withKafkaListeners}. */
+    public BlockingKafkaConnection kafka(int id) {
+        return new BlockingKafkaConnection(this, new BlockingChannel(network, id, Hosts.kafkaListener(id)));
+    }
+
+    /** Gives the brokers a Kafka listener at their next start. */
+    public ScriptedCluster withKafkaListeners() {
+        brokers.forEach(
+                broker -> broker.machine().addOptions(Map.of("kafka.listener", Hosts.kafkaListener(broker.id()))));
+        return this;
     }
 }

@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.AuthorizedOperations;
+import dev.balsa.kafka.protocol.DoubtfulLookups;
 import dev.balsa.kafka.protocol.KafkaCluster;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
@@ -100,6 +102,8 @@ public final class MetadataHandlers {
             KafkaRequest request, MetadataRequestData body) throws FailureException {
         AuthorizedOperations rights = AuthorizedOperations.of(request);
         return metadata(request, body).thenApply(response -> {
+            DoubtfulLookups.onResponse(
+                    request, ApiKeys.METADATA, response.topics().stream().flatMapToInt(MetadataHandlers::leaders));
             if (body.includeTopicAuthorizedOperations()) {
                 response.topics()
                         .forEach(topic -> topic.setTopicAuthorizedOperations(
@@ -109,6 +113,12 @@ public final class MetadataHandlers {
                     ? response.setClusterAuthorizedOperations(rights.onCluster())
                     : response;
         });
+    }
+
+    private static IntStream leaders(MetadataResponseTopic topic) {
+        return topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+                ? IntStream.of(LeaderAddress.UNKNOWN_ID)
+                : topic.partitions().stream().mapToInt(MetadataResponsePartition::leaderId);
     }
 
     private static CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, MetadataRequestData body)
@@ -201,7 +211,10 @@ public final class MetadataHandlers {
             }
             response.topics().add(described);
         }
-        nodes.keySet().retainAll(live);
+        // A broker that may be cut off cannot tell who is alive, and must not become the only one that a client knows.
+        if (!request.api().metadata().isCutOff()) {
+            nodes.keySet().retainAll(live);
+        }
         for (Node node : nodes.values()) {
             response.brokers()
                     .add(new MetadataResponseBroker()

@@ -3,6 +3,7 @@ package dev.balsa.kafka.group;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.error.Futures;
+import dev.balsa.kafka.protocol.DoubtfulLookups;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
@@ -31,9 +33,13 @@ final class CoordinatorLookup {
                                         ? Errors.COORDINATOR_NOT_AVAILABLE
                                         : KafkaErrors.of(failure),
                                 failure.message()))
-                .thenApply(found -> isBatched
-                        ? new FindCoordinatorResponseData().setCoordinators(found)
-                        : single(found.getFirst()));
+                .thenApply(found -> {
+                    DoubtfulLookups.onResponse(
+                            request, ApiKeys.FIND_COORDINATOR, found.stream().mapToInt(Coordinator::nodeId));
+                    return isBatched
+                            ? new FindCoordinatorResponseData().setCoordinators(found)
+                            : single(found.getFirst());
+                });
     }
 
     private static CompletableFuture<CoordinatorLocation> locate(KafkaRequest request, byte type, String key) {

@@ -210,4 +210,9 @@ public final class MetadataApi {
     public boolean isConnected(int brokerId) {
         return leaders.isReachable(brokerId);
     }
+
+    /** Whether this broker reaches neither most nodes nor an active controller, so that it may miss elections. */
+    public boolean isCutOff() {
+        return !isConnected(controllerId()) && leaders.isInMinority();
+    }
 }

@@ -81,6 +81,12 @@ public final class KnownLeaders implements LeaderLookup {
         return isReachable.test(brokerId);
     }
 
+    /** Whether this broker reaches at most half of the nodes, so that it may have missed elections and changes. */
+    public boolean isInMinority() {
+        Set<Integer> nodes = metadata.image().brokers().keySet();
+        return nodes.stream().filter(this::isReachable).count() <= nodes.size() / 2;
+    }
+
     /**
      * Whether the broker is unreachable and others are known to lead the coordinator partitions that it hosts. This
      * holds seconds before its controller session expires. Always false without connections to a majority of the nodes,
@@ -88,9 +94,8 @@ public final class KnownLeaders implements LeaderLookup {
      */
     public boolean hasFailedOver(int brokerId) {
         MetadataImage image = metadata.image();
-        Set<Integer> nodes = image.brokers().keySet();
         return !isReachable(brokerId)
-                && nodes.stream().filter(this::isReachable).count() > nodes.size() / 2
+                && !isInMinority()
                 && TopicName.INTERNAL.stream()
                         .flatMap(name -> Stream.ofNullable(image.topic(name)))
                         .flatMap(topic -> topic.partitions().stream())
@@ -126,7 +131,7 @@ public final class KnownLeaders implements LeaderLookup {
         if (leadership == null) {
             return LeaderAddress.UNKNOWN;
         }
-        if (isDead.test(leadership.brokerId())) {
+        if (leadership.hasEnded() || isDead.test(leadership.brokerId())) {
             return new LeaderAddress(LeaderAddress.UNKNOWN_ID, leadership.term());
         }
         return new LeaderAddress(leadership.brokerId(), leadership.term());

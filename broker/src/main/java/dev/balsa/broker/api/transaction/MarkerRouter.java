@@ -2,7 +2,6 @@ package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
@@ -26,18 +25,13 @@ import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
-/**
- * Routes transaction markers to the leaders of their participants, with one request per broker. Those that fail are
- * sent once more through one of the {@link Intermediaries}. Thread-safe.
- */
+/** Routes transaction markers to the leaders of their participants, with one request per broker. Thread-safe. */
 public final class MarkerRouter implements MarkerSender {
     /** Short, because a leader that is cut off does not respond, and its successor is elected within that time. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -52,7 +46,6 @@ public final class MarkerRouter implements MarkerSender {
     private final Replicas replicas;
     private final Coordinators groups;
     private final PeerCalls peers;
-    private final Intermediaries intermediaries;
 
     public MarkerRouter(
             int brokerId,
@@ -60,9 +53,7 @@ public final class MarkerRouter implements MarkerSender {
             KnownLeaders leaders,
             Replicas replicas,
             Coordinators groups,
-            PeerCalls peers,
-            Intermediaries intermediaries) {
-        this.intermediaries = intermediaries;
+            PeerCalls peers) {
         this.brokerId = brokerId;
         this.metadata = metadata;
         this.leaders = leaders;
@@ -71,19 +62,12 @@ public final class MarkerRouter implements MarkerSender {
         this.peers = peers;
     }
 
-    @Override
-    public List<CompletableFuture<Void>> send(List<Delivery> deliveries) {
-        return route(deliveries, this::deliver);
-    }
-
     /** Serves the markers of other brokers. */
     public void serve(PeerHandlers handlers) {
         handlers.add(TransactionPeerServiceGrpc.getWriteMarkersMethod(), (_, request) -> {
             List<Delivery> deliveries =
                     request.getMarkersList().stream().map(MarkerRouter::decode).toList();
-            List<CompletableFuture<Void>> written = request.getRelay()
-                    ? relay(deliveries)
-                    : deliveries.stream().map(this::writeLocally).toList();
+            List<CompletableFuture<Void>> written = deliveries.stream().map(this::writeLocally).toList();
             return Futures.all(written.stream().map(MarkerRouter::result).toList())
                     .thenApply(results -> WriteMarkersResponse.newBuilder()
                             .addAllResults(results)
@@ -91,13 +75,8 @@ public final class MarkerRouter implements MarkerSender {
         });
     }
 
-    /** Like {@link #send}, for a coordinator that cannot reach the leaders. Uses no further intermediary. */
-    private List<CompletableFuture<Void>> relay(List<Delivery> deliveries) {
-        return route(deliveries, (leaderId, remotes) -> finish(remotes, write(leaderId, remotes, false)));
-    }
-
-    /** @param sender completes the markers of another broker, or those without a known leader */
-    private List<CompletableFuture<Void>> route(List<Delivery> deliveries, BiConsumer<Integer, List<Remote>> sender) {
+    @Override
+    public List<CompletableFuture<Void>> send(List<Delivery> deliveries) {
         MetadataImage image = metadata.image();
         List<CompletableFuture<Void>> results = new ArrayList<>(deliveries.size());
         SortedMap<Integer, List<Remote>> byLeader = new TreeMap<>();
@@ -117,48 +96,19 @@ public final class MarkerRouter implements MarkerSender {
         }
         byLeader.forEach((leaderId, remotes) -> {
             for (int from = 0; from < remotes.size(); from += MAX_MARKERS_PER_REQUEST) {
-                sender.accept(
-                        leaderId, remotes.subList(from, Math.min(remotes.size(), from + MAX_MARKERS_PER_REQUEST)));
+                List<Remote> part = remotes.subList(from, Math.min(remotes.size(), from + MAX_MARKERS_PER_REQUEST));
+                finish(part, write(leaderId, part));
             }
         });
         return results;
     }
 
-    private void deliver(int leaderId, List<Remote> remotes) {
-        OptionalInt via =
-                leaderId == LeaderAddress.UNKNOWN_ID ? OptionalInt.empty() : intermediaries.ifUnreachable(leaderId);
-        if (via.isPresent()) {
-            finish(remotes, write(via.getAsInt(), remotes, true));
-            return;
-        }
-        CompletableFuture<List<Optional<Failure>>> direct = write(leaderId, remotes, false);
-        var _ = direct.whenComplete((errors, _) -> {
-            List<Remote> failed = new ArrayList<>();
-            for (int i = 0; i < remotes.size(); i++) {
-                if (errors == null || errors.get(i).isPresent()) {
-                    failed.add(remotes.get(i));
-                } else {
-                    remotes.get(i).result().complete(null);
-                }
-            }
-            // A former leader that has responded can pass the markers on to a successor that this broker cannot hear.
-            OptionalInt other = failed.isEmpty()
-                    ? OptionalInt.empty()
-                    : intermediaries.next(errors == null ? leaderId : LeaderAddress.UNKNOWN_ID);
-            if (other.isPresent()) {
-                finish(failed, write(other.getAsInt(), failed, true));
-            } else {
-                finish(remotes, direct);
-            }
-        });
-    }
-
     /** Returns the error of each marker, if any. Without a known leader, it tries the local replicas. */
-    private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes, boolean relay) {
+    private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes) {
         List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
         if (targetId != LeaderAddress.UNKNOWN_ID) {
             WriteMarkersRequest.Builder request =
-                    WriteMarkersRequest.newBuilder().setRelay(relay);
+                    WriteMarkersRequest.newBuilder();
             deliveries.forEach(delivery -> request.addMarkers(encode(delivery)));
             return peers.call(
                             targetId,

@@ -1,12 +1,10 @@
 package dev.balsa.broker.api.transaction;
 
-import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.peer.PeerCalls;
@@ -18,7 +16,6 @@ import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -31,12 +28,10 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
 
     private final TransactionRouter router;
     private final PeerCalls peers;
-    private final Intermediaries intermediaries;
     private final MonotonicClock clock;
 
     public ParticipantRegistrar(
-            TransactionRouter router, PeerCalls peers, Intermediaries intermediaries, MonotonicClock clock) {
-        this.intermediaries = intermediaries;
+            TransactionRouter router, PeerCalls peers, MonotonicClock clock) {
         this.router = router;
         this.peers = peers;
         this.clock = clock;
@@ -46,8 +41,8 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     public CompletableFuture<Long> register(TransactionIdentity transaction, List<RaftGroupId> participants) {
         return registerLocally(transaction, participants, TIMEOUT_NANOS)
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
-                        ? registerAt(redirect.brokerId(), transaction, participants)
-                        : retryIndirectly(thrown, LeaderAddress.UNKNOWN_ID, transaction, participants))
+                        ? send(redirect.brokerId(), transaction, participants)
+                        : CompletableFuture.failedFuture(thrown))
                 .exceptionallyCompose(thrown -> Futures.failed(forWrite(Futures.failure(thrown))));
     }
 
@@ -57,9 +52,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
             List<RaftGroupId> participants =
                     request.getParticipantsList().stream().map(RaftGroupId::new).toList();
             TransactionIdentity transaction = TransactionMessages.identity(request.getTransaction());
-            CompletableFuture<Long> registered = request.getRelay()
-                    ? relay(transaction, participants)
-                    : registerLocally(transaction, participants, call.timeoutNanos());
+            CompletableFuture<Long> registered = registerLocally(transaction, participants, call.timeoutNanos());
             return registered.thenApply(number -> RegisterParticipantsResponse.newBuilder()
                     .setTransactionNumber(number)
                     .build());
@@ -67,10 +60,9 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     }
 
     private CompletableFuture<Long> send(
-            int brokerId, TransactionIdentity transaction, List<RaftGroupId> participants, boolean relay) {
+            int brokerId, TransactionIdentity transaction, List<RaftGroupId> participants) {
         RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
-                .setTransaction(TransactionMessages.message(transaction))
-                .setRelay(relay);
+                .setTransaction(TransactionMessages.message(transaction));
         participants.forEach(participant -> request.addParticipants(participant.value()));
         return peers.call(
                         brokerId,
@@ -78,36 +70,6 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
                         request.build(),
                         TIMEOUT_NANOS)
                 .thenApply(RegisterParticipantsResponse::getTransactionNumber);
-    }
-
-    /** Registers the participants of a broker that cannot reach the coordinator. */
-    private CompletableFuture<Long> relay(TransactionIdentity transaction, List<RaftGroupId> participants) {
-        return registerLocally(transaction, participants, TIMEOUT_NANOS)
-                .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
-                        ? send(redirect.brokerId(), transaction, participants, false)
-                        : CompletableFuture.failedFuture(thrown));
-    }
-
-    private CompletableFuture<Long> registerAt(
-            int coordinatorId, TransactionIdentity transaction, List<RaftGroupId> participants) {
-        OptionalInt via = intermediaries.ifUnreachable(coordinatorId);
-        return via.isPresent()
-                ? send(via.getAsInt(), transaction, participants, true)
-                : send(coordinatorId, transaction, participants, false)
-                        .exceptionallyCompose(
-                                thrown -> retryIndirectly(thrown, coordinatorId, transaction, participants));
-    }
-
-    /** A former coordinator that has responded can pass the request on to a successor that this broker cannot hear. */
-    private CompletableFuture<Long> retryIndirectly(
-            Throwable thrown, int triedId, TransactionIdentity transaction, List<RaftGroupId> participants) {
-        ErrorReason reason = Futures.failure(thrown).reason();
-        OptionalInt via = isDecision(reason)
-                ? OptionalInt.empty()
-                : intermediaries.next(reason == ErrorReason.NOT_COORDINATOR ? LeaderAddress.UNKNOWN_ID : triedId);
-        return via.isPresent()
-                ? send(via.getAsInt(), transaction, participants, true)
-                : CompletableFuture.failedFuture(thrown);
     }
 
     /** Whether the coordinator itself has rejected the registration. */

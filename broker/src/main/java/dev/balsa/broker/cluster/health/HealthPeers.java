@@ -24,6 +24,7 @@ public final class HealthPeers {
     private final int localId;
     private final PeerAddresses addresses;
     private final IntPredicate connected;
+    private final IntPredicate detoured;
     private final PeerCalls peers;
     private final Executor decoder;
 
@@ -33,10 +34,11 @@ public final class HealthPeers {
      *     thread
      */
     public HealthPeers(
-            int localId, PeerAddresses addresses, IntPredicate connected, PeerCalls peers, Executor decoder) {
+            int localId, PeerAddresses addresses, IntPredicate connected, IntPredicate detoured, PeerCalls peers, Executor decoder) {
         this.localId = localId;
         this.addresses = addresses;
         this.connected = connected;
+        this.detoured = detoured;
         this.peers = peers;
         this.decoder = decoder;
     }
@@ -64,6 +66,11 @@ public final class HealthPeers {
     /** Returns whether the Raft connections to a broker are established. */
     boolean isConnected(int brokerId) {
         return connected.test(brokerId);
+    }
+
+    /** Returns whether the traffic to a broker passes through another one, because the direct link is broken. */
+    boolean hasDetour(int brokerId) {
+        return detoured.test(brokerId);
     }
 
     /** Makes one round trip to a broker; the result says whether it succeeded within the timeout. */

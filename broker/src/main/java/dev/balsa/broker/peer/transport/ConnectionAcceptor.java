@@ -15,6 +15,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 
 /** Accepts peer connections. A new connection replaces the previous one of the same broker and type. */
@@ -28,6 +29,7 @@ final class ConnectionAcceptor implements BindableService {
     private final PeerListener listener;
     private final IntConsumer onPeerConnected;
     private final Map<Key, InboundConnection> connections = new ConcurrentHashMap<>();
+    private final Map<Integer, AtomicLong> frames = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
     /** @param onPeerConnected receives the broker id of each accepted connection */
@@ -119,5 +121,10 @@ final class ConnectionAcceptor implements BindableService {
                 connection.close(PeerHandshake.NOT_ADMITTED);
             }
         }
+    }
+
+    /** Counts what has arrived from a broker. */
+    AtomicLong framesFrom(int brokerId) {
+        return frames.computeIfAbsent(brokerId, _ -> new AtomicLong());
     }
 }

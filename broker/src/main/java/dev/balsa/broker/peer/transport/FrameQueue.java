@@ -176,6 +176,7 @@ final class FrameQueue {
             frame.addAnnouncements(LeadershipAnnouncement.newBuilder()
                     .setGroupId(group.value())
                     .setTerm(leadership.term())
+                    .setEnded(leadership.hasEnded())
                     .setCause(ElectionCauses.encode(leadership.reason()))
                     .addAllOutOfSync(leadership.outOfSync())
                     .build());

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.peer.LinkMonitor;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
@@ -9,6 +10,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;
 import io.grpc.BindableService;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Create the transport, then the Raft host; pass the host to {@link #start} and register the returned service on the
  * peer listener.
  */
-public final class GrpcPeerTransport implements PeerTransport {
+public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers {
 
     private final PeerAddresses addresses;
     private final TransportDependencies dependencies;
@@ -72,7 +74,7 @@ public final class GrpcPeerTransport implements PeerTransport {
      */
     public BindableService start(PeerListener peerListener) {
         listener = peerListener;
-        ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::onPeerConnected);
+        ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::connectNow);
         acceptor = accepting;
         onAddressesChanged();
         TransportSettings settings = dependencies.settings();
@@ -130,7 +132,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     /** Connects immediately to a newly admitted peer, or disconnects one that is no longer admitted. Thread-safe. */
     public void onAdmissionChanged(int brokerId, boolean admitted) {
         if (admitted) {
-            onPeerConnected(brokerId);
+            connectNow(brokerId);
             return;
         }
         PeerLink link = links.get(brokerId);
@@ -171,7 +173,21 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    private void onPeerConnected(int brokerId) {
+    @Override
+    public List<LinkMonitor.PeerState> states() {
+        ConnectionAcceptor accepting = acceptor;
+        List<LinkMonitor.PeerState> states = new ArrayList<>();
+        addresses.current().forEach((id, address) -> {
+            if (accepting != null && links.containsKey(id)) {
+                states.add(new LinkMonitor.PeerState(
+                        id, address.toString(), isConnected(id), accepting.framesFrom(id).get()));
+            }
+        });
+        return states;
+    }
+
+    @Override
+    public void connectNow(int brokerId) {
         PeerLink link = links.get(brokerId);
         if (link != null) {
             link.retryNow();

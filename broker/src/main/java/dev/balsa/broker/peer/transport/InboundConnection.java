@@ -16,6 +16,7 @@ import io.grpc.stub.StreamObserver;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class InboundConnection implements StreamObserver<ConnectRequest> {
     private final ConnectionAcceptor acceptor;
     private final EntryAssembler largeEntries;
     private @Nullable PeerIdentity peer;
+    private AtomicLong frames = new AtomicLong();
     private boolean isClosed;
 
     InboundConnection(ServerCallStreamObserver<ConnectResponse> call, ConnectionAcceptor acceptor) {
@@ -103,6 +105,8 @@ final class InboundConnection implements StreamObserver<ConnectRequest> {
         }
         PeerIdentity sender = PeerHandshake.identity(hello);
         peer = sender;
+        frames = acceptor.framesFrom(sender.brokerId());
+        frames.incrementAndGet();
         call.onNext(ConnectResponse.newBuilder()
                 .setHello(acceptor.admission().stamp(PeerHandshake.hello(acceptor.self(), type)))
                 .build());
@@ -115,6 +119,7 @@ final class InboundConnection implements StreamObserver<ConnectRequest> {
 
     private void onFrame(PeerFrame frame, PeerIdentity sender) {
         acceptor.counters().framesReceived.increment();
+        frames.incrementAndGet();
         List<GroupMessage> messages;
         try {
             messages = decode(largeEntries.accept(frame), sender);
@@ -135,7 +140,8 @@ final class InboundConnection implements StreamObserver<ConnectRequest> {
                                     announcement.getTerm(),
                                     sender.brokerId(),
                                     announcement.getOutOfSyncList(),
-                                    ElectionCauses.decode(announcement.getCause())));
+                                    ElectionCauses.decode(announcement.getCause()),
+                                    announcement.getEnded()));
         }
         if (messages.isEmpty()) {
             call.request(1);

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.peer.Detour;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.PeerTls;
 import dev.balsa.broker.security.WrongPortLog;
@@ -86,6 +87,7 @@ public final class PeerListeners {
             MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
             boolean isNonBlocking = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
                     || method.getFullMethodName().equals(HEARTBEAT_METHOD)
+                    || Detour.SERVICE_NAME.equals(method.getServiceName())
                     || DiscoveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || method.getFullMethodName()
                             .equals(QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName())

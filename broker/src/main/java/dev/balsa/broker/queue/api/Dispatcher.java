@@ -124,6 +124,7 @@ final class Dispatcher {
     private final Deque<CompletableFuture<Boolean>> watchers = new ArrayDeque<>();
     private final Set<Attempt> attempts = new LinkedHashSet<>();
     private Failure lastFailure = Failures.noLeader("no leader is known at the moment");
+    private @Nullable Failure ifEmpty;
     private boolean isClosed;
 
     /** @param giveBack unlocks records whose call has ended */
@@ -180,6 +181,16 @@ final class Dispatcher {
         if (!isClosed) {
             replaceSources(sources, ifNone);
         }
+    }
+
+    /** Sets the error that replaces an empty response, or null for none. */
+    void failIfEmpty(@Nullable Failure failure) {
+        ifEmpty = failure;
+    }
+
+    boolean isSuspended(Source source) {
+        Slot slot = slots.get(source);
+        return slot != null && slot.state == State.SUSPENDED;
     }
 
     private void replaceSources(Set<Source> sources, Failure ifNone) {
@@ -256,7 +267,8 @@ final class Dispatcher {
     }
 
     private void finish(Call call) {
-        Failure failure = call.rejection == null && isUnavailable() ? lastFailure : call.rejection;
+        Failure unavailable = isUnavailable() ? lastFailure : ifEmpty;
+        Failure failure = call.rejection == null ? unavailable : call.rejection;
         if (failure == null) {
             call.response.complete(ReceiveResponse.getDefaultInstance());
         } else {

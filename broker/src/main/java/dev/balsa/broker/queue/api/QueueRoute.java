@@ -37,6 +37,9 @@ final class QueueRoute {
     /** The death of a broker changes no version. */
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Longer than an election or the search for a detour. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final DeliveryDependencies shared;
     private final QueueImage queue;
     private final String topic;
@@ -46,11 +49,13 @@ final class QueueRoute {
     private final Dispatcher brokers;
     private long version = -1;
     private long refreshedNanos;
+    private long allAvailableNanos;
 
     QueueRoute(DeliveryDependencies shared, QueueImage queue, String topic) {
         this.shared = shared;
         this.queue = queue;
         this.topic = topic;
+        allAvailableNanos = shared.clock().nanos();
         receipts = shared.receipts(queue.group());
         partitions = new Dispatcher(shared.clock(), shared.timer(), serial, this::giveBack);
         brokers = new Dispatcher(shared.clock(), shared.timer(), serial, this::giveBack);
@@ -179,6 +184,7 @@ final class QueueRoute {
         SequencedSet<Dispatcher.Source> leaders = new LinkedHashSet<>();
         PartitionRouter.Target.Remote elsewhere = null;
         Failure unavailable = Failures.noLeader("no leader is known at the moment");
+        int missing = -1;
         for (int partition = 0; partition < current.partitions().size(); partition++) {
             switch (route(partition)) {
                 case PartitionRouter.Target.Local(PartitionReplica replica) -> {
@@ -186,14 +192,27 @@ final class QueueRoute {
                     leaders.add(new LocalBroker(this));
                 }
                 case PartitionRouter.Target.Remote remote -> {
-                    leaders.add(new RemoteBroker(this, remote.leader().leaderId()));
+                    var leader = new RemoteBroker(this, remote.leader().leaderId());
+                    leaders.add(leader);
+                    missing = brokers.isSuspended(leader) ? partition : missing;
                     elsewhere = remote;
                 }
-                case PartitionRouter.Target.Unavailable(Failure failure) -> unavailable = failure;
+                case PartitionRouter.Target.Unavailable(Failure failure) -> {
+                    unavailable = failure;
+                    missing = partition;
+                }
             }
         }
         partitions.setSources(led, elsewhere == null ? unavailable : elsewhere.notLeader());
         brokers.setSources(leaders, unavailable);
+        if (missing < 0) {
+            allAvailableNanos = nowNanos;
+        }
+        brokers.failIfEmpty(
+                nowNanos - allAvailableNanos < OUTAGE_NANOS
+                        ? null
+                        : Failures.noLeader("this broker reaches no leader of " + new PartitionId(topic, missing)
+                                + ", and the other partitions have no available records"));
     }
 
     private PartitionRouter.Target route(int partition) {

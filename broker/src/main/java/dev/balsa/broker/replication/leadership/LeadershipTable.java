@@ -54,6 +54,10 @@ public final class LeadershipTable {
             if (known == null) {
                 return observed;
             }
+            if (known.brokerId() == selfId && known.term() == term && !observed.isKnown() && !known.hasEnded()) {
+                changed[0] = true;
+                return new Leadership(term, selfId, known.outOfSync(), known.reason(), /* hasEnded= */ true);
+            }
             // An election brings no replica back in sync.
             return changed[0] ? new Leadership(term, brokerId, known.outOfSync(), reason) : known;
         });
@@ -71,8 +75,10 @@ public final class LeadershipTable {
         if (known != null
                 && known.term() == announcement.term()
                 && known.brokerId() == announcement.brokerId()
+                && !known.hasEnded()
                 && !known.equals(announcement)
                 && byGroup.replace(group, known, announcement)) {
+            version.addAndGet(announcement.hasEnded() ? 1 : 0);
             listeners.forEach(listener -> listener.accept(group));
         }
     }
@@ -92,7 +98,7 @@ public final class LeadershipTable {
         byGroup.keySet().removeIf(isDeleted);
     }
 
-    /** Groups led by this broker, with their terms. */
+    /** Groups whose last known leader is this broker, with their terms. */
     public SortedMap<RaftGroupId, Integer> ownLeaderships() {
         SortedMap<RaftGroupId, Integer> own = new TreeMap<>();
         byGroup.forEach((group, leadership) -> {

@@ -1,6 +1,6 @@
-package dev.balsa.broker.peer;
+package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.common.net.TcpKeepalive;
