@@ -1,8 +1,10 @@
 package dev.balsa.broker.config;
 
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.common.net.TcpKeepalive;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One client listener of this node.
@@ -42,5 +44,15 @@ public record ListenerConfig(
     public boolean hasImpliedSecurity() {
         return name.equals(protocol.name())
                 && !options.get(ListenerKeys.SECURITY_PROTOCOLS).containsKey(name);
+    }
+
+    public TcpKeepalive keepalive() {
+        return ConnectionKeys.keepalive(options);
+    }
+
+    /** The time after which an idle connection is closed, or {@link Long#MAX_VALUE} for never. */
+    public long maxIdleNanos() {
+        long ms = options.get(ConnectionKeys.MAX_IDLE_MS);
+        return ms < 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(Math.max(1_000, ms));
     }
 }

@@ -47,10 +47,18 @@ public final class ListenerKeys {
             "",
             "The named listeners that serve gRPC clients. If there is one, the option listener has no default.");
 
-    static final List<ConfigKey<?>> ALL = List.of(LISTENERS, ADVERTISED, SECURITY_PROTOCOLS, GRPC_NAMES);
+    static final List<ConfigKey<?>> ALL = List.of(LISTENERS, ADVERTISED, SECURITY_PROTOCOLS, GRPC_NAMES,
+            ConnectionKeys.MAX_IDLE_MS,
+            ConnectionKeys.KEEPALIVE_TIME_MS,
+            ConnectionKeys.KEEPALIVE_INTERVAL_MS,
+            ConnectionKeys.KEEPALIVE_PROBES);
 
     /** The options that can be set for one listener. */
     public static final SortedMap<String, ConfigKey<?>> PER_LISTENER = ConfigKey.byName(Stream.of(
+            ConnectionKeys.MAX_IDLE_MS,
+            ConnectionKeys.KEEPALIVE_TIME_MS,
+            ConnectionKeys.KEEPALIVE_INTERVAL_MS,
+            ConnectionKeys.KEEPALIVE_PROBES,
             TlsKeys.CERTIFICATE,
             TlsKeys.KEY,
             TlsKeys.CLIENT_CA,

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
@@ -12,7 +13,6 @@ import dev.balsa.broker.security.ListenerSecurity;
 import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
-import dev.balsa.common.net.TcpKeepalive;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -22,6 +22,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
@@ -67,6 +68,7 @@ public final class ClientListeners {
     /** @param executor runs all handlers except those of the data path, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
+            ListenerConfig config,
             ListenerSecurity security,
             EventLoops loops,
             Executor executor,
@@ -106,10 +108,11 @@ public final class ClientListeners {
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(maxCallsPerConnection)
                 .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
+                .maxConnectionIdle(config.maxIdleNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
-        return TcpKeepalive.DEFAULT.watch(builder);
+        return config.keepalive().watch(builder);
     }
 
     /** Prepares a client service for the peer listener, where it has the same limits as on the client listener. */
@@ -126,6 +129,8 @@ public final class ClientListeners {
         private static final Set<String> HOT = Set.of(
                 ProduceServiceGrpc.SERVICE_NAME,
                 FetchServiceGrpc.SERVICE_NAME,
+                // Clients leave a broker that is slow to respond to it.
+                HealthGrpc.getCheckMethod().getFullMethodName(),
                 QueueServiceGrpc.getReceiveMethod().getFullMethodName(),
                 QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName());
 

@@ -73,7 +73,7 @@ public final class DetourService implements BindableService {
     }
 
     private Status unavailable(String problem) {
-        return Status.UNAVAILABLE.withDescription("broker " + brokerId + ", on a detour, " + problem);
+        return Status.UNAVAILABLE.withDescription("broker " + brokerId + " " + problem);
     }
 
     /** Takes the next message only once the target is ready for it. */
@@ -157,7 +157,7 @@ public final class DetourService implements BindableService {
                 if (lacksMemory) {
                     inbound.close(unavailable("is short of memory"), new Metadata());
                 } else {
-                    inbound.close(status.withCause(null), trailers);
+                    inbound.close(status, trailers);
                 }
             }
         }

@@ -3,6 +3,7 @@ package dev.balsa.broker.http;
 import dev.balsa.broker.api.memory.HttpBudget;
 import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
+import dev.balsa.common.net.TcpKeepalive;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectableChannel;
@@ -37,15 +38,17 @@ final class BudgetedConnector extends ServerConnector {
     private static final Duration ADMISSION_RETRY = Duration.ofMillis(50);
 
     private final HttpBudget budget;
+    private final TcpKeepalive keepalive;
     private final WrongPortLog wrongPorts;
     private final boolean expectsTls;
     private final Map<SelectableChannel, Admission> admissions = new ConcurrentHashMap<>();
 
     /** @param tls null for plaintext */
-    BudgetedConnector(Server server, HttpBudget budget, @Nullable ListenerTls tls, WrongPortLog wrongPorts) {
+    BudgetedConnector(Server server, TcpKeepalive keepalive, HttpBudget budget, @Nullable ListenerTls tls, WrongPortLog wrongPorts) {
         super(server, 1, 1, HttpProtocols.factories(tls));
         this.budget = budget;
         this.wrongPorts = tls != null && tls.servesPlaintext() ? WrongPortLog.silent() : wrongPorts;
+        this.keepalive = keepalive;
         this.expectsTls = tls != null;
         addBean(new Admissions());
     }
@@ -56,6 +59,17 @@ final class BudgetedConnector extends ServerConnector {
 
     static HttpBudget.Connection chargeOf(EndPoint endPoint) {
         return endPoint instanceof EndPoint.Wrapper tls ? chargeOf(tls.unwrap()) : ((Socket) endPoint).charge;
+    }
+
+    /** The idle timeout does not cover a connection with a waiting call or a stream. */
+    @Override
+    protected void configure(java.net.Socket accepted) {
+        super.configure(accepted);
+        try {
+            keepalive.enable(accepted.getChannel());
+        } catch (IOException e) {
+            LOG.debug("Cannot enable TCP keepalive", e);
+        }
     }
 
     @Override

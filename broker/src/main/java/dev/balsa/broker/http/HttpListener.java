@@ -6,6 +6,7 @@ import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.common.net.TcpKeepalive;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,7 +60,7 @@ public final class HttpListener {
             Endpoint endpoint, NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions)
             throws IOException {
         return start(
-                endpoint, null, WrongPortLog.silent(), new HttpBudget(System::nanoTime), node, metrics, extensions);
+                endpoint, TcpKeepalive.DEFAULT, null, WrongPortLog.silent(), new HttpBudget(System::nanoTime), node, metrics, extensions);
     }
 
     /**
@@ -68,6 +69,7 @@ public final class HttpListener {
      */
     public static HttpListener start(
             Endpoint endpoint,
+            TcpKeepalive keepalive,
             @Nullable ListenerTls tls,
             WrongPortLog wrongPorts,
             HttpBudget budget,
@@ -84,7 +86,7 @@ public final class HttpListener {
                 0, HttpProtocols.INPUT_BUFFER_BYTES, MAX_POOLED_BUFFER_BYTES, -1, POOLED_BYTES, POOLED_BYTES);
         Server server = new Server(threads, new ScheduledExecutorScheduler("balsa-http-timer", true), buffers);
 
-        ServerConnector connector = new BudgetedConnector(server, budget, tls, wrongPorts);
+        ServerConnector connector = new BudgetedConnector(server, keepalive, budget, tls, wrongPorts);
         connector.setHost(endpoint.host());
         connector.setPort(endpoint.port());
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());

@@ -4,8 +4,10 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,9 +60,25 @@ public record Detour(String endpoint, String method, Traffic traffic) {
             @Override
             public void start(Listener<R> listener, Metadata headers) {
                 headers.put(HEADER, endpoint + " " + method + " " + traffic);
-                super.start(listener, headers);
+                super.start(new Responses<>(listener), headers);
             }
         };
+    }
+
+    /** Hides why a connection was lost. A reset would pass for a crash of the target, which starts elections. */
+    private static final class Responses<R> extends SimpleForwardingClientCallListener<R> {
+        Responses(ClientCall.Listener<R> listener) {
+            super(listener);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            super.onClose(
+                    status.getCode() == Status.Code.UNAVAILABLE
+                            ? Status.UNAVAILABLE.withDescription("on a detour: " + status.getDescription())
+                            : status,
+                    trailers);
+        }
     }
 
     private record Unparsed() implements MethodDescriptor.Marshaller<byte[]> {

@@ -53,6 +53,7 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
             throws IOException {
         return ClientListeners.builder(
                         GrpcServers.address(listener.address()),
+                        listener,
                         security.listener(listener.name()),
                         loops,
                         executor,

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.ConnectionKeys;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.HttpExtension;
@@ -46,7 +47,9 @@ final class NodeMonitoring implements NodeAccess {
         NodeMonitoring access = new NodeMonitoring(node, config);
         ListenerTls https = node.security().listener(ListenerConfig.HTTP).tls();
         HttpListener listener = HttpListener.start(
-                endpoint, https, node.security().wrongPorts(), node.httpBudget(), access, access.metrics, extensions);
+                endpoint,
+                ConnectionKeys.keepalive(access.config().forListener(ListenerConfig.HTTP)),
+                https, node.security().wrongPorts(), node.httpBudget(), access, access.metrics, extensions);
         LOG.info(
                 "Serving the API, /metrics, /healthz and /readyz at {}://{}",
                 https == null ? "http" : "https",

@@ -12,9 +12,12 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollTcpInfo;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -41,9 +44,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final String TOKEN_EXPIRED = "its token has expired";
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** Kafka's default for {@code connections.max.idle.ms}. */
-    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
-
     private final Channel channel;
     private final ListenerDependencies dependencies;
     private final ApiTable apis;
@@ -53,11 +53,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final long openedNanos = System.nanoTime();
     private final FrameReader frames;
     private final int maxFrameBytes;
+    private final long maxIdleNanos;
+    private final int deadAfterMs;
     private final Queue<Exchange> running = new ArrayDeque<>();
     private @Nullable Exchange waiting;
     private int runningBytes;
     private int unwrittenResponses;
     private long lastProgressNanos = System.nanoTime();
+    private long lastReadNanos = System.nanoTime();
     private boolean retryScheduled;
     private boolean advanceScheduled;
     private boolean advancing;
@@ -68,6 +71,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.channel = channel;
         this.dependencies = dependencies;
         this.apis = apis;
+        maxIdleNanos = dependencies.config().maxIdleNanos();
+        deadAfterMs = dependencies.config().keepalive().timeoutMs();
         var shares = new ClientMemory.Shares();
         context = new ConnectionContext(
                 channel, loop, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
@@ -92,6 +97,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext ignored, Object message) {
+        lastReadNanos = System.nanoTime();
         frames.add((ByteBuf) message);
         advance();
     }
@@ -131,10 +137,38 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 && (dependencies.memory().requests().isScarce()
                         || dependencies.memory().responses().isScarce())) {
             close("it has been stalled or over its quota for 10 s while memory is scarce");
-        } else if ((running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS)
+        } else if (isIdle(nowNanos)
+                || isDead(nowNanos)
                 || (login.isPending() && nowNanos - openedNanos > LOGIN_TIMEOUT_NANOS)) {
             var _ = channel.close();
         }
+    }
+
+    private boolean isIdle(long nowNanos) {
+        return running.isEmpty()
+                && !retryScheduled
+                && Math.min(nowNanos - lastProgressNanos, nowNanos - lastReadNanos) > maxIdleNanos
+                // The kernel may still be sending megabytes that it has accepted.
+                && tcpInfo()
+                        .map(tcp -> TimeUnit.MILLISECONDS.toNanos(tcp.lastDataSent()) > maxIdleNanos)
+                        .orElse(true);
+    }
+
+    /**
+     * The kernel sends no keepalive probes while it retransmits, which it does for a quarter of an hour. {@code
+     * TCP_USER_TIMEOUT} would also close the connection of a consumer that reads its response only in its next poll.
+     */
+    private boolean isDead(long nowNanos) {
+        return TimeUnit.NANOSECONDS.toMillis(nowNanos - lastReadNanos) > deadAfterMs
+                && tcpInfo()
+                        .filter(tcp -> tcp.retransmits() > 0 && tcp.lastAckRecv() > deadAfterMs)
+                        .isPresent();
+    }
+
+    private Optional<EpollTcpInfo> tcpInfo() {
+        return channel instanceof EpollSocketChannel socket && socket.isOpen()
+                ? Optional.of(socket.tcpInfo())
+                : Optional.empty();
     }
 
     /** Whether the running requests may be waiting for the principal's quota, which can take hours. */

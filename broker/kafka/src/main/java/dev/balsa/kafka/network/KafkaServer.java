@@ -41,7 +41,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private static final int FIRST_READ_BYTES = 2 << 10;
 
     private static final int MAX_READ_BYTES = 256 << 10;
-    private static final long CHECK_INTERVAL_SECONDS = 2;
+    private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long PRELOAD_DELAY_SECONDS = 5;
     private static final long CLOSE_TIMEOUT_MS = 2_000;
 
@@ -63,7 +63,10 @@ public final class KafkaServer implements ListenerExtension.Bound {
             throws IOException {
         this.dependencies = dependencies;
         this.loader = loader;
-        ChannelFuture bound = new ServerBootstrap()
+        var bootstrap = new ServerBootstrap();
+        dependencies.config().keepalive().applyTo(bootstrap::childOption);
+        long checkNanos = Math.min(MAX_CHECK_INTERVAL_NANOS, dependencies.config().maxIdleNanos() / 4);
+        ChannelFuture bound = bootstrap
                 .group(loops.group())
                 .channel(loops.serverType())
                 .option(ChannelOption.SO_REUSEADDR, true)
@@ -87,7 +90,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
                 server.eventLoop().schedule(this::load, PRELOAD_DELAY_SECONDS, TimeUnit.SECONDS),
                 server.eventLoop()
                         .scheduleWithFixedDelay(
-                                this::checkTimeouts, CHECK_INTERVAL_SECONDS, CHECK_INTERVAL_SECONDS, TimeUnit.SECONDS));
+                                this::checkTimeouts, checkNanos, checkNanos, TimeUnit.NANOSECONDS));
     }
 
     /** Closes a connection over the limit before the next one is accepted, so that a burst takes no descriptors. */

@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * may be outdated, from which a new client learns the other brokers, and is closed if it asks again.
  */
 public final class DoubtfulLookups {
-    private final Set<ApiKeys> answered = EnumSet.noneOf(ApiKeys.class);
+    private final Set<ApiKeys> served = EnumSet.noneOf(ApiKeys.class);
 
     private DoubtfulLookups() {}
 
@@ -25,7 +25,7 @@ public final class DoubtfulLookups {
         MetadataApi metadata = request.api().metadata();
         if (metadata.isCutOff() && !brokerIds.allMatch(metadata::isConnected)) {
             request.connection().ifPresent(connection -> connection.loop().execute(() -> {
-                if (!connection.state(DoubtfulLookups.class, DoubtfulLookups::new).answered.add(key)) {
+                if (!connection.state(DoubtfulLookups.class, DoubtfulLookups::new).served.add(key)) {
                     connection.close("this broker reaches no majority of the nodes, and another may know the leaders");
                 }
             }));
