@@ -112,7 +112,8 @@ class ClusterBroker(_message.Message):
     limits: _containers.RepeatedCompositeFieldContainer[BrokerLimit]
     controller_only: bool
     size_bytes: int
-    def __init__(self, *, id: int | None = ..., endpoint: str | None = ..., peer_endpoint: str | None = ..., incarnation: str | None = ..., alive: bool | None = ..., controller_voter: bool | None = ..., last_contact_ms: int | None = ..., leaders: int | None = ..., replicas: int | None = ..., disk: str | None = ..., corrupt_ranges: int | None = ..., repaired_ranges: int | None = ..., rack: str | None = ..., state: str | None = ..., limits: _t.Iterable[BrokerLimit] | None = ..., controller_only: bool | None = ..., size_bytes: int | None = ...) -> None: ...
+    listeners: _containers.RepeatedCompositeFieldContainer[common_pb2.BrokerListener]
+    def __init__(self, *, id: int | None = ..., endpoint: str | None = ..., peer_endpoint: str | None = ..., incarnation: str | None = ..., alive: bool | None = ..., controller_voter: bool | None = ..., last_contact_ms: int | None = ..., leaders: int | None = ..., replicas: int | None = ..., disk: str | None = ..., corrupt_ranges: int | None = ..., repaired_ranges: int | None = ..., rack: str | None = ..., state: str | None = ..., limits: _t.Iterable[BrokerLimit] | None = ..., controller_only: bool | None = ..., size_bytes: int | None = ..., listeners: _t.Iterable[common_pb2.BrokerListener] | None = ...) -> None: ...
 
 class BrokerLimit(_message.Message):
     name: str

@@ -54,6 +54,13 @@ class RecordList(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[Record]
     def __init__(self, *, records: _t.Iterable[Record] | None = ...) -> None: ...
 
+class BrokerListener(_message.Message):
+    name: str
+    protocol: str
+    security_protocol: str
+    endpoint: str
+    def __init__(self, *, name: str | None = ..., protocol: str | None = ..., security_protocol: str | None = ..., endpoint: str | None = ...) -> None: ...
+
 class LeaderHint(_message.Message):
     leader_id: int
     endpoint: str

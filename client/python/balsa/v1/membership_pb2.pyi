@@ -3,6 +3,7 @@ import builtins as _b
 import typing as _t
 from google.protobuf import descriptor as _descriptor, message as _message
 from google.protobuf.internal import containers as _containers, enum_type_wrapper as _enum
+from . import cluster_pb2
 from . import common_pb2
 
 DESCRIPTOR: _descriptor.FileDescriptor
@@ -35,7 +36,9 @@ class CheckStopRequest(_message.Message):
 
 class CheckStopResponse(_message.Message):
     at_risk: _containers.RepeatedCompositeFieldContainer[common_pb2.TopicPartition]
-    def __init__(self, *, at_risk: _t.Iterable[common_pb2.TopicPartition] | None = ...) -> None: ...
+    blockers: _containers.RepeatedCompositeFieldContainer[cluster_pb2.ClusterProblem]
+    warnings: _containers.RepeatedCompositeFieldContainer[cluster_pb2.ClusterProblem]
+    def __init__(self, *, at_risk: _t.Iterable[common_pb2.TopicPartition] | None = ..., blockers: _t.Iterable[cluster_pb2.ClusterProblem] | None = ..., warnings: _t.Iterable[cluster_pb2.ClusterProblem] | None = ...) -> None: ...
 
 class GetMembershipRequest(_message.Message):
     include_progress: bool

@@ -20,7 +20,9 @@ class GetMetadataResponse(_message.Message):
     topics: _containers.RepeatedCompositeFieldContainer[TopicMetadata]
     creation_errors: _t.MutableMapping[str, common_pb2.PartitionError]
     topic_errors: _t.MutableMapping[str, common_pb2.PartitionError]
-    def __init__(self, *, cluster_id: str | None = ..., controller_id: int | None = ..., metadata_version: int | None = ..., brokers: _t.Iterable[BrokerMetadata] | None = ..., topics: _t.Iterable[TopicMetadata] | None = ..., creation_errors: _t.Mapping[str, common_pb2.PartitionError] | None = ..., topic_errors: _t.Mapping[str, common_pb2.PartitionError] | None = ...) -> None: ...
+    listener: str
+    broker_id: int
+    def __init__(self, *, cluster_id: str | None = ..., controller_id: int | None = ..., metadata_version: int | None = ..., brokers: _t.Iterable[BrokerMetadata] | None = ..., topics: _t.Iterable[TopicMetadata] | None = ..., creation_errors: _t.Mapping[str, common_pb2.PartitionError] | None = ..., topic_errors: _t.Mapping[str, common_pb2.PartitionError] | None = ..., listener: str | None = ..., broker_id: int | None = ...) -> None: ...
 
 class BrokerMetadata(_message.Message):
     id: int

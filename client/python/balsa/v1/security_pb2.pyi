@@ -55,6 +55,27 @@ class GetPrincipalResponse(_message.Message):
     restricted: bool
     def __init__(self, *, principal: str | None = ..., restricted: bool | None = ...) -> None: ...
 
+class ListClientsRequest(_message.Message):
+    listener: str
+    no_forward: bool
+    def __init__(self, *, listener: str | None = ..., no_forward: bool | None = ...) -> None: ...
+
+class ListClientsResponse(_message.Message):
+    clients: _containers.RepeatedCompositeFieldContainer[ListenerClient]
+    truncated: bool
+    missing_brokers: _containers.RepeatedScalarFieldContainer[int]
+    listeners: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, *, clients: _t.Iterable[ListenerClient] | None = ..., truncated: bool | None = ..., missing_brokers: _t.Iterable[int] | None = ..., listeners: _t.Iterable[str] | None = ...) -> None: ...
+
+class ListenerClient(_message.Message):
+    listener: str
+    host: str
+    principal: str
+    client_id: str
+    connections: int
+    idle_ms: int
+    def __init__(self, *, listener: str | None = ..., host: str | None = ..., principal: str | None = ..., client_id: str | None = ..., connections: int | None = ..., idle_ms: int | None = ...) -> None: ...
+
 class SetUserRequest(_message.Message):
     name: str
     password: str

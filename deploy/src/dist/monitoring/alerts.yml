@@ -129,6 +129,22 @@ groups:
           summary: 'A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           description: 'Replace the files. The node reloads them without a restart.'
 
+      - alert: BalsaDeploymentBroken
+        expr: max by (job, kind) (balsa_deployment_problems{kind=~"ADDRESS_UNUSABLE|CERTIFICATE_INVALID|CERTIFICATE_FILES_UNUSABLE"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'New connections or the next restart in {{ $labels.job }} will fail: {{ $labels.kind }}.'
+          description: 'Run `balsa cluster health`, which names the broker and the option or file.'
+
+      - alert: BalsaDeploymentAtRisk
+        expr: max by (job, kind) (balsa_deployment_problems{kind!~"ADDRESS_UNUSABLE|CERTIFICATE_INVALID|CERTIFICATE_FILES_UNUSABLE"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The racks, addresses or certificates of {{ $labels.job }} need attention: {{ $labels.kind }}.'
+          description: 'Run `balsa cluster health`, which names the remedy.'
+
       - alert: BalsaOverloaded
         expr: balsa_overloaded == 1
         for: 5m

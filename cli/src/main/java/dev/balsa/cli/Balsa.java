@@ -7,6 +7,7 @@ import dev.balsa.cli.backup.BackupCommand;
 import dev.balsa.cli.certificate.CertificateCommand;
 import dev.balsa.cli.cluster.ClusterCommand;
 import dev.balsa.cli.config.ConfigCommand;
+import dev.balsa.cli.doctor.DoctorCommand;
 import dev.balsa.cli.group.GroupCommand;
 import dev.balsa.cli.local.DownCommand;
 import dev.balsa.cli.local.LocalCommand;
@@ -49,6 +50,7 @@ import picocli.CommandLine.HelpCommand;
             ConsumeCommand.class,
             SearchCommand.class,
             ClusterCommand.class,
+            DoctorCommand.class,
             BackupCommand.class,
             ConfigCommand.class,
             BrokerCommand.class,

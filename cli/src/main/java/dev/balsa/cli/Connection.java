@@ -102,6 +102,12 @@ public final class Connection {
         return options;
     }
 
+    /** Returns {@code --connect-timeout} if it is positive, and otherwise its default. */
+    public int timeoutMs() {
+        long timeoutMs = connectSeconds == null || connectSeconds <= 0 ? CONNECT_TIMEOUT_MS : connectSeconds * 1_000L;
+        return Math.clamp(timeoutMs, 1, Integer.MAX_VALUE);
+    }
+
     /** The default profile's credentials must not be sent to another cluster. */
     static boolean appliesTo(Profile profile, String servers) {
         String own = profile.bootstrap();

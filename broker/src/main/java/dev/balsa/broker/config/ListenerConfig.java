@@ -26,6 +26,19 @@ public record ListenerConfig(
     /** The name of the HTTP listener in {@code listener.name.http.*}. */
     public static final String HTTP = "http";
 
+    /** The name of the peer listener in messages. */
+    public static final String PEER = "peer";
+
+    /** Names, for a message, the option that holds the advertised address of a listener. */
+    public static String advertisedOption(String name) {
+        return switch (name) {
+            case PEER -> "advertised.peer.listener";
+            case "GRPC" -> "advertised.listener (or advertised.listeners)";
+            case "KAFKA" -> "advertised.kafka.listener (or advertised.listeners)";
+            default -> name + " in advertised.listeners";
+        };
+    }
+
     /**
      * Returns the listeners of the simple options, and then the named ones.
      *

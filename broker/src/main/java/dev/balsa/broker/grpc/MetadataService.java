@@ -53,6 +53,7 @@ final class MetadataService implements BindableService {
             GetMetadataRequest request, String listener, MetadataApi.View view, Map<String, Failure> creationErrors) {
         GetMetadataResponse.Builder response = GetMetadataResponse.newBuilder()
                 .setClusterId(identity.clusterId())
+                .setBrokerId(identity.brokerId())
                 .setListener(addresses.advertisedTo(listener))
                 .setControllerId(view.controllerId())
                 .setMetadataVersion(view.version());

@@ -13,9 +13,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +44,8 @@ public final class BrokerSecurity implements AutoCloseable {
     private final List<ExecutorService> threads = new ArrayList<>();
     private final @Nullable PeerTls peerTls;
     private final WrongPortLog wrongPorts;
+    private final AtomicReference<@Nullable CompletableFuture<Void>> queuedReload = new AtomicReference<>();
+    private volatile Executor reloader = Runnable::run;
 
     private BrokerSecurity(@Nullable PeerTls peerTls, WrongPortLog wrongPorts) {
         this.peerTls = peerTls;
@@ -88,6 +93,7 @@ public final class BrokerSecurity implements AutoCloseable {
         if (!files.isEmpty()) {
             ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
             threads.add(timer);
+            reloader = timer;
             int intervalMs = settings.reloadIntervalMs();
             var _ = timer.scheduleWithFixedDelay(
                     () -> files.forEach(TlsFiles::reload), intervalMs, intervalMs, TimeUnit.MILLISECONDS);
@@ -128,6 +134,26 @@ public final class BrokerSecurity implements AutoCloseable {
     /** The HTTP listener can serve both kinds of clients, and operators need to tell them apart. */
     public ListenerClients httpClients(boolean usesTls) {
         return Objects.requireNonNull(clients.get(usesTls ? "HTTPS" : "HTTP"));
+    }
+
+    /** Describes the listeners that use TLS, including the peer listener. */
+    public List<TlsStatus> tlsStatus() {
+        return files.stream().map(TlsFiles::status).toList();
+    }
+
+    /** Reloads the TLS files ahead of their schedule. Never blocks, and queues at most one task. */
+    public CompletableFuture<Void> reloadSoon() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        CompletableFuture<Void> queued = queuedReload.compareAndExchange(null, done);
+        if (queued != null) {
+            return queued;
+        }
+        reloader.execute(() -> {
+            queuedReload.set(null);
+            files.forEach(TlsFiles::reload);
+            done.complete(null);
+        });
+        return done;
     }
 
     public WrongPortLog wrongPorts() {

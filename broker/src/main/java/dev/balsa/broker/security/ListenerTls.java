@@ -39,7 +39,7 @@ public final class ListenerTls {
         contexts = new TlsFiles<>(
                 name,
                 new Reloadable<>(files.files(), () -> TlsContexts.load(files, settings)),
-                TlsContexts::expiry,
+                TlsContexts::certificates,
                 clock);
     }
 

@@ -1,13 +1,13 @@
 package dev.balsa.broker.security;
 
 import dev.balsa.broker.config.PeerTlsMode;
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.common.tls.Pem;
 import dev.balsa.common.tls.Reloadable;
 import dev.balsa.common.tls.TlsIdentity;
-import dev.balsa.common.tls.Trust;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +27,7 @@ public final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
     private static final long REJECTION_LOG_INTERVAL_MS = 5_000;
 
-    private record Contexts(SslContext listener, SslContext channels, Instant expiry) {}
+    private record Contexts(SslContext listener, SslContext channels, ListenerCertificates certificates, PeerPolicy policy) {}
 
     private final PeerTlsMode mode;
     private final InstantSource clock;
@@ -39,7 +38,7 @@ public final class PeerTls {
     PeerTls(SecuritySettings.PeerFiles files, InstantSource clock) throws IOException {
         this.mode = files.mode();
         this.clock = clock;
-        contexts = new TlsFiles<>("peer", new Reloadable<>(files.files(), () -> load(files)), Contexts::expiry, clock);
+        contexts = new TlsFiles<>(ListenerConfig.PEER, new Reloadable<>(files.files(), () -> load(files)), Contexts::certificates, clock);
     }
 
     /** Whether the peer listener also serves plaintext, and so anyone. */
@@ -57,6 +56,15 @@ public final class PeerTls {
         return mode == PeerTlsMode.ACCEPT ? ChannelSecurity.PLAINTEXT : new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
     }
 
+    /** The certificate in use, followed by any intermediate CAs. */
+    public List<X509Certificate> chain() {
+        return contexts.get().certificates().chain();
+    }
+
+    public PeerPolicy policy() {
+        return contexts.get().policy();
+    }
+
     TlsFiles<?> files() {
         return contexts;
     }
@@ -67,11 +75,8 @@ public final class PeerTls {
         for (Path file : files.clientCas()) {
             clientCas.addAll(Pem.read(file).certificates());
         }
-        PeerTrust peers = new PeerTrust(
-                Trust.of(Pem.read(files.ca()).certificates()),
-                clientCas.isEmpty() ? null : Trust.of(clientCas),
-                files.names(),
-                this::logRejection);
+        var policy = new PeerPolicy(Pem.read(files.ca()).certificates(), clientCas, files.names());
+        PeerTrust peers = policy.trust(this::logRejection);
         try {
             peers.checkClientTrusted(
                     own.chain().toArray(X509Certificate[]::new), own.key().getAlgorithm());
@@ -90,7 +95,8 @@ public final class PeerTls {
                         .protocols(TlsContexts.PROTOCOLS)
                         .endpointIdentificationAlgorithm("HTTPS")
                         .build(),
-                TlsContexts.expiry(own));
+                new ListenerCertificates(own.chain(), policy.peerCas()),
+                policy);
     }
 
     private void logRejection(String cause) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * the certificates of clients, and a peer can read and write everything.
  */
 final class PeerTrust extends X509ExtendedTrustManager {
-    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
     private final X509ExtendedTrustManager peerCa;
     private final @Nullable X509ExtendedTrustManager clientCa;

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
@@ -26,14 +25,13 @@ import org.jspecify.annotations.Nullable;
  * The TLS contexts of a client listener that result from one consistent state of its PEM files.
  *
  * @param clientCa null if there is none
- * @param expiry when the certificate expires
  */
 record TlsContexts(
         SslContext grpcListener,
         SslContext kafkaListener,
         SSLContext httpListener,
         @Nullable X509ExtendedTrustManager clientCa,
-        Instant expiry) {
+        ListenerCertificates certificates) {
     static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
     /** @throws IOException if a file is unusable */
@@ -59,7 +57,7 @@ record TlsContexts(
                 // With the CAs advertised, a browser prompts only if it has a matching certificate.
                 jdkServer(own, new DeferredTrust(clientCas)),
                 clientCa,
-                expiry(own));
+                new ListenerCertificates(own.chain(), clientCas));
     }
 
     private static void checkValidity(ListenerSecuritySettings.Tls files, TlsIdentity own) throws IOException {
@@ -69,10 +67,6 @@ record TlsContexts(
             throw new IOException(
                     "the certificate in " + files.certificate() + " " + HandshakeErrors.describeCertificate(e), e);
         }
-    }
-
-    static Instant expiry(TlsIdentity identity) {
-        return identity.certificate().getNotAfter().toInstant();
     }
 
     static SslContextBuilder server(TlsIdentity identity, TrustManager trust, ClientAuth clientAuth)

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,15 +22,15 @@ final class TlsFiles<T> {
 
     private final String listener;
     private final Reloadable<T> contexts;
-    private final Function<T, Instant> expiry;
+    private final Function<T, ListenerCertificates> certificates;
     private final InstantSource clock;
-    private @Nullable String lastProblem;
+    private volatile @Nullable String lastProblem;
     private Instant nextExpiryWarning = Instant.MIN;
 
-    TlsFiles(String listener, Reloadable<T> contexts, Function<T, Instant> expiry, InstantSource clock) {
+    TlsFiles(String listener, Reloadable<T> contexts, Function<T, ListenerCertificates> certificates, InstantSource clock) {
         this.listener = listener;
         this.contexts = contexts;
-        this.expiry = expiry;
+        this.certificates = certificates;
         this.clock = clock;
     }
 
@@ -37,9 +38,13 @@ final class TlsFiles<T> {
         return contexts.get();
     }
 
-    /** When the certificate in use expires. */
+    /** When the certificate in use, or a CA that it needs, expires. */
     Instant expiry() {
-        return expiry.apply(get());
+        return certificates.apply(get()).expiry();
+    }
+
+    TlsStatus status() {
+        return new TlsStatus(listener, certificates.apply(get()), Optional.ofNullable(lastProblem));
     }
 
     /** The time until {@link #expiry}; negative afterwards. */
@@ -68,7 +73,7 @@ final class TlsFiles<T> {
         if (now.plus(BrokerSecurity.EXPIRY_WARNING).isAfter(expiry()) && now.isAfter(nextExpiryWarning)) {
             nextExpiryWarning = now.plus(EXPIRY_WARNING_INTERVAL);
             LOG.warn(
-                    "The certificate of the listener {} is valid only until {}; replace its files, no restart is needed",
+                    "A certificate or CA of the listener {} is valid only until {}; replace its files, no restart is needed",
                     listener,
                     expiry());
         }

@@ -168,7 +168,7 @@ final class ControlPlane {
                 replication.host::wakeListeners);
         var objectStore = new ObjectStoreHealth(context.objects(), monitors.storeUsers);
         monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, load, objectStore));
-        monitors.healthChecks.add(new RackHealth(context.initialControllerIds()));
+        DeploymentChecks.register(context, node.security(), metadata, addresses);
         monitors.metrics.add(new ConditionMetrics(conditions::conditions));
         monitors.metrics.add(load);
         monitors.metrics.add(new ObjectStoreMetrics(context.brokerId(), objectStore));

@@ -3,16 +3,17 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Units;
 import dev.balsa.cli.Waiting;
-import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.StopCheck;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,7 +22,8 @@ import picocli.CommandLine.Parameters;
         name = "safe-to-stop",
         description = {
             "Checks that every partition and the controller quorum keep a majority of in-sync voters without these brokers.",
-            "Exits with 0 if so, and otherwise lists the partitions and exits with 4."
+            "Also checks that no address or certificate would break their return, or the clients that move to other brokers.",
+            "Exits with 0 if so, and otherwise lists the reasons and exits with 4."
         },
         footer = {"", "Examples:", "  balsa broker safe-to-stop 2", "  balsa broker safe-to-stop 2 5 --wait 300"})
 final class SafeToStopCommand extends AdminCommand {
@@ -39,17 +41,22 @@ final class SafeToStopCommand extends AdminCommand {
             description = "Keep checking for this long before giving up.")
     private int waitSeconds;
 
+    @Option(
+            names = "--ignore",
+            paramLabel = "KIND",
+            split = ",",
+            description = "Disregard this kind of address or certificate problem, because the restart corrects it.")
+    private List<String> ignored = new ArrayList<>();
+
     @Override
     protected void run() throws IOException {
-        List<String> atRisk = check(admin()).stream().map(String::valueOf).toList();
+        StopCheck check = await(admin());
+        List<String> atRisk = check.atRisk().stream().map(String::valueOf).toList();
         String subject = brokers.size() == 1 ? "broker " + brokers.getFirst() : "brokers " + brokers;
-        if (terminal.isJson()) {
-            terminal.json(new TreeMap<>(Map.of("safe", atRisk.isEmpty(), "at_risk", atRisk)));
-        } else if (atRisk.isEmpty()) {
-            terminal.line("safe to stop " + subject);
-        } else {
-            atRisk.forEach(terminal::line);
-        }
+        terminal.result(
+                Json.of("at_risk", atRisk, "safe", check.isSafe(), "blockers", check.blockers(), "warnings", check.warnings()),
+                check.isSafe() ? List.of("safe to stop " + subject) : reasons(check));
+        check.warnings().forEach(warning -> terminal.progress("warning: " + warning.message()));
         if (!atRisk.isEmpty()) {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
@@ -57,16 +64,38 @@ final class SafeToStopCommand extends AdminCommand {
                             + atRisk.getFirst(),
                     "balsa cluster health for replicas that are down or behind; a replication factor below 3 never survives a stop");
         }
+        if (!check.isSafe()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "stopping " + subject + " would expose a problem of an address or a certificate",
+                    "the remedy that it names, or --ignore " + check.blockers().getFirst().kind() + " if this restart corrects it");
+        }
     }
 
-    private List<TopicPartition> check(BalsaAdmin admin) {
+    private static List<String> reasons(StopCheck check) {
+        return Stream.concat(
+                        check.atRisk().stream().map(String::valueOf),
+                        check.blockers().stream().map(problem -> problem.kind() + ": " + problem.message()))
+                .toList();
+    }
+
+    private StopCheck await(BalsaAdmin admin) {
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
-        List<TopicPartition> atRisk = admin.membership().checkStop(brokers);
-        while (!atRisk.isEmpty() && System.nanoTime() - deadlineNanos < 0) {
-            terminal.progress("waiting for " + atRisk.size() + " partitions, such as " + atRisk.getFirst());
+        StopCheck check = check(admin);
+        while (!check.isSafe() && System.nanoTime() - deadlineNanos < 0) {
+            String partitions = check.atRisk().isEmpty() ? "" : check.atRisk().size() + " partitions, such as ";
+            terminal.progress("waiting for " + partitions + reasons(check).getFirst());
             LockSupport.parkNanos(4 * Waiting.POLL_NANOS);
-            atRisk = admin.membership().checkStop(brokers);
+            check = check(admin);
         }
-        return atRisk;
+        return check;
+    }
+
+    private StopCheck check(BalsaAdmin admin) {
+        StopCheck check = admin.membership().checkStop(brokers);
+        return new StopCheck(
+                check.atRisk(),
+                check.blockers().stream().filter(problem -> !ignored.contains(problem.kind())).toList(),
+                check.warnings());
     }
 }

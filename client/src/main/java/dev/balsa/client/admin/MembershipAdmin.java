@@ -1,11 +1,11 @@
 package dev.balsa.client.admin;
 
-import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.AddControllerRequest;
 import dev.balsa.proto.v1.CancelMovesRequest;
 import dev.balsa.proto.v1.ChangeReplicationFactorRequest;
 import dev.balsa.proto.v1.CheckStopRequest;
+import dev.balsa.proto.v1.CheckStopResponse;
 import dev.balsa.proto.v1.DecommissionBrokerRequest;
 import dev.balsa.proto.v1.DrainBrokerRequest;
 import dev.balsa.proto.v1.GetMembershipRequest;
@@ -15,7 +15,6 @@ import dev.balsa.proto.v1.RebalanceRequest;
 import dev.balsa.proto.v1.RemoveControllerRequest;
 import dev.balsa.proto.v1.UndrainBrokerRequest;
 import java.util.Collection;
-import java.util.List;
 import java.util.TreeMap;
 
 /**
@@ -31,17 +30,16 @@ public final class MembershipAdmin {
         this.calls = calls;
     }
 
-    /**
-     * Returns the partitions that would have no majority of in-sync voters if these brokers stopped now. The controller
-     * quorum is partition 0 of {@code __metadata}. Works without a controller.
-     */
-    public List<TopicPartition> checkStop(Collection<Integer> brokerIds) {
+    /** Checks whether these brokers can be stopped now. Works without a controller. */
+    public StopCheck checkStop(Collection<Integer> brokerIds) {
         calls.preferResponsiveBroker();
         CheckStopRequest request =
                 CheckStopRequest.newBuilder().addAllBrokerIds(brokerIds).build();
-        return calls.call(MembershipServiceGrpc.getCheckStopMethod(), request).getAtRiskList().stream()
-                .map(PartitionMessages::fromProto)
-                .toList();
+        CheckStopResponse response = calls.call(MembershipServiceGrpc.getCheckStopMethod(), request);
+        return new StopCheck(
+                response.getAtRiskList().stream().map(PartitionMessages::fromProto).toList(),
+                ResponseMapper.problems(response.getBlockersList()),
+                ResponseMapper.problems(response.getWarningsList()));
     }
 
     /** @param includeProgress fill in {@link MembershipDescription.Move#percentCopied}, which runs a health check */

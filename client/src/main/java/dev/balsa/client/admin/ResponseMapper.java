@@ -102,7 +102,7 @@ final class ResponseMapper {
                 problems(response.getWarningsList()));
     }
 
-    private static List<ClusterDescription.Problem> problems(List<ClusterProblem> problems) {
+    static List<ClusterDescription.Problem> problems(List<ClusterProblem> problems) {
         return problems.stream()
                 .map(problem ->
                         new ClusterDescription.Problem(problem.getKind(), problem.getBrokerId(), problem.getMessage()))

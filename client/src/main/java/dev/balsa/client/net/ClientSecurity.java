@@ -6,8 +6,10 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.common.net.ChannelSecurity;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +43,19 @@ public final class ClientSecurity {
             return ChannelSecurity.PLAINTEXT;
         } catch (IOException e) {
             throw new ConfigException("cannot set up security.protocol=" + protocol + ": " + e.getMessage());
+        }
+    }
+
+    /**
+     * Returns the CAs and the certificate of a client configuration for use with sockets, whatever its protocol.
+     *
+     * @throws ConfigException if the options conflict, or a file is unusable
+     */
+    public static SSLContext jdkContext(Map<?, ?> options) {
+        try {
+            return new ClientTls(TABLE.read(options)).jdkContext();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new ConfigException("cannot set up TLS: " + e.getMessage());
         }
     }
 

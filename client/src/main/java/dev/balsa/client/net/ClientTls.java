@@ -36,6 +36,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -71,10 +73,8 @@ final class ClientTls {
             throw new IOException(ENABLED_PROTOCOLS + " must name one of " + PROTOCOLS);
         }
         try {
-            X509ExtendedTrustManager trust = trust();
-            boolean checksHost = options.text(ENDPOINT_IDENTIFICATION).equals("https");
             SslContextBuilder builder = GrpcSslContexts.forClient()
-                    .trustManager(checksHost ? trust : new AnyHostTrust(trust))
+                    .trustManager(hostTrust())
                     .endpointIdentificationAlgorithm("HTTPS")
                     .protocols(protocols);
             KeyManagerFactory keys = keys();
@@ -88,6 +88,17 @@ final class ClientTls {
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    SSLContext jdkContext() throws IOException, GeneralSecurityException {
+        KeyManagerFactory keys = keys();
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(keys == null ? null : keys.getKeyManagers(), new TrustManager[] {hostTrust()}, null);
+        return context;
+    }
+
+    private X509ExtendedTrustManager hostTrust() throws IOException, GeneralSecurityException {
+        return options.text(ENDPOINT_IDENTIFICATION).equals("https") ? trust() : new AnyHostTrust(trust());
     }
 
     private X509ExtendedTrustManager trust() throws IOException, GeneralSecurityException {

@@ -60,9 +60,19 @@ public final class HandshakeErrors {
             return "is not signed by a trusted CA" + (invalid == null ? "" : " (" + invalid.getMessage() + ")");
         }
         String message = String.valueOf(error.getMessage());
-        return message.startsWith("No subject alternative") || message.startsWith("No name matching")
+        return isForAnotherHost(error)
                 ? "is for another host (" + message + ")"
                 : "is not accepted: " + message;
+    }
+
+    public static boolean isForAnotherHost(CertificateException error) {
+        String message = String.valueOf(error.getMessage());
+        return message.startsWith("No subject alternative") || message.startsWith("No name matching");
+    }
+
+    /** Whether a certificate has expired, or is not valid yet. */
+    public static boolean isOutsideValidity(CertificateException error) {
+        return isExpired(error) || find(error, CertificateNotYetValidException.class) != null;
     }
 
     public static boolean isExpired(CertificateException error) {

@@ -84,7 +84,7 @@ final class HealthMessages {
                 .build();
     }
 
-    private static ClusterProblem problem(Problem problem) {
+    static ClusterProblem problem(Problem problem) {
         return ClusterProblem.newBuilder()
                 .setKind(problem.kind())
                 .setBrokerId(problem.brokerId())

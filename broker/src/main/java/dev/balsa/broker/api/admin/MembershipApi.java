@@ -7,6 +7,7 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
+import dev.balsa.broker.cluster.health.StopBlockers;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MembershipRequest;
@@ -101,16 +102,12 @@ public final class MembershipApi {
                         GetMembershipResponse.newBuilder().setStatus(status).build());
     }
 
-    /** Returns the Raft groups that would have no quorum if these brokers stopped now. Served by any broker. */
+    /** Returns the reasons not to stop these brokers now. Served by any broker. */
     public CompletableFuture<CheckStopResponse> checkStop(RequestContext context, CheckStopRequest request) {
         return Futures.attempt(() -> {
             accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
             Failures.checkRange("the number of brokers", request.getBrokerIdsCount(), 1, MAX_BROKERS);
-            return checkStop(Set.copyOf(request.getBrokerIdsList()), CHECKS)
-                    .thenApply(atRisk -> CheckStopResponse.newBuilder()
-                            .addAllAtRisk(
-                                    atRisk.stream().map(CommonMessages::target).toList())
-                            .build());
+            return checkStop(Set.copyOf(request.getBrokerIdsList()), CHECKS);
         });
     }
 
@@ -178,7 +175,7 @@ public final class MembershipApi {
                         CancelMovesResponse.newBuilder().setStatus(status).build());
     }
 
-    private CompletableFuture<List<PartitionId>> checkStop(Set<Integer> brokers, int checks) {
+    private CompletableFuture<CheckStopResponse> checkStop(Set<Integer> brokers, int checks) {
         return health.checkCluster().thenCompose(cluster -> {
             Set<Integer> known = cluster.image().brokers().keySet();
             if (!known.containsAll(brokers)) {
@@ -186,9 +183,14 @@ public final class MembershipApi {
                         ErrorReason.UNKNOWN_BROKER, "the request names an unknown broker; the brokers are " + known);
             }
             List<PartitionId> atRisk = cluster.quorums().atRiskWithout(brokers);
-            return atRisk.isEmpty() || checks == 1
-                    ? CompletableFuture.completedFuture(atRisk)
-                    : pause().thenCompose(_ -> checkStop(brokers, checks - 1));
+            if (!atRisk.isEmpty() && checks > 1) {
+                return pause().thenCompose(_ -> checkStop(brokers, checks - 1));
+            }
+            CheckStopResponse.Builder response = CheckStopResponse.newBuilder();
+            atRisk.forEach(partition -> response.addAtRisk(CommonMessages.target(partition)));
+            StopBlockers.of(cluster.problems(), brokers).forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
+            cluster.warnings().forEach(warning -> response.addWarnings(HealthMessages.problem(warning)));
+            return CompletableFuture.completedFuture(response.build());
         });
     }
 

@@ -2,7 +2,6 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
-import dev.balsa.broker.security.BrokerSecurity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,27 +35,11 @@ public record BrokerConditions(
                     "the disk of " + broker + " will be full in about " + describe(diskFullInMs.getAsLong())
                             + " at the recent rate; " + Limit.DISK.remedy()));
         }
-        long remainingMs = certificateRemainingMs.orElse(Long.MAX_VALUE);
-        String remedy = "; replace its files, no restart is needed";
-        if (remainingMs <= 0) {
-            problems.add(Problem.error(
-                    "CERTIFICATE_EXPIRED",
-                    brokerId,
-                    "a certificate of " + broker + " has expired, so new connections fail" + remedy));
-        } else if (remainingMs < BrokerSecurity.EXPIRY_WARNING.toMillis()) {
-            problems.add(Problem.warning(
-                    "CERTIFICATE_EXPIRING",
-                    brokerId,
-                    "a certificate of " + broker + " expires in " + describe(remainingMs) + remedy));
-        }
         return problems;
     }
 
     private static String describe(long ms) {
         Duration length = Duration.ofMillis(ms);
-        if (length.toDays() >= 2) {
-            return length.toDays() + " days";
-        }
         return length.toHours() >= 2 ? length.toHours() + " hours" : Math.max(1, length.toMinutes()) + " min";
     }
 }

@@ -17,12 +17,14 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Warns of partitions and a controller quorum that the loss of one rack would stop. Nobody expects a cluster in a
- * single rack to survive that, so it gets no warning.
+ * Warns of partitions and a controller quorum that the loss of one rack would stop. A cluster in a single
+ * rack is not meant to survive that, so it gets no warning.
  */
 public record RackHealth(List<Integer> initialControllers) implements HealthCheck {
 
-    private static final String RACK_DEPENDENCY = "RACK_DEPENDENCY";
+    static final String DEPENDENCY = "RACK_DEPENDENCY";
+    static final String MISSING = "RACK_MISSING";
+
     private static final int MIN_RACKS = 3;
 
     private record Affected(Set<String> racks, List<PartitionId> partitions) {}
@@ -42,7 +44,7 @@ public record RackHealth(List<Integer> initialControllers) implements HealthChec
         List<Problem> problems = new ArrayList<>();
         if (!unlabeled.isEmpty() && unlabeled.size() < hosts.size()) {
             problems.add(Problem.warning(
-                    "RACK_MISSING",
+                    MISSING,
                     Problem.CLUSTER,
                     "brokers " + unlabeled + " have no broker.rack, so each counts as a rack of its own and may share a"
                             + " real one with other replicas; set broker.rack on them, and restart them"));
@@ -118,7 +120,7 @@ public record RackHealth(List<Integer> initialControllers) implements HealthChec
 
     private static Problem warning(String racks, String stopped, String remedy) {
         return Problem.warning(
-                RACK_DEPENDENCY,
+                DEPENDENCY,
                 Problem.CLUSTER,
                 "the loss of rack " + racks + " would leave " + stopped + " without a majority; " + remedy);
     }

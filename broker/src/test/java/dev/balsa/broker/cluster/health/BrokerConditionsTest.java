@@ -8,10 +8,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class BrokerConditionsTest {
     private static final long HOUR_MS = 3_600_000;
@@ -35,30 +32,15 @@ class BrokerConditionsTest {
     }
 
     @Test
-    void onlyAReachedLimitAndAnExpiredCertificateAreErrors() {
+    void onlyAReachedLimitIsAnError() {
         var near = new LimitUsage(Limit.PRODUCERS, 80, 100, 0);
         var reached = new LimitUsage(Limit.PRODUCERS, 100, 100, 0);
         assertEquals(
-                List.of("LIMIT_REACHED", "CERTIFICATE_EXPIRED"),
-                Stream.of(0L, HOUR_MS)
-                        .map(ms ->
-                                new BrokerConditions(List.of(near, reached), OptionalLong.of(1), OptionalLong.of(ms)))
-                        .flatMap(conditions -> conditions.problems(1).stream())
+                List.of("LIMIT_REACHED"),
+                new BrokerConditions(List.of(near, reached), OptionalLong.of(1), OptionalLong.empty()).problems(1).stream()
                         .filter(problem -> !problem.isWarning())
                         .map(Problem::kind)
-                        .distinct()
                         .toList());
-    }
-
-    @ParameterizedTest
-    @CsvSource({"169, ''", "167, CERTIFICATE_EXPIRING", "-1, CERTIFICATE_EXPIRED"})
-    void certificateIsReportedAWeekAhead(long hours, String kind) {
-        assertEquals(
-                kind,
-                String.join(
-                        "",
-                        kinds(new BrokerConditions(
-                                List.of(), OptionalLong.empty(), OptionalLong.of(hours * HOUR_MS)))));
     }
 
     private static OptionalLong forecast(LongUnaryOperator availableAtSecond) {

@@ -1,0 +1,113 @@
+package dev.balsa.broker.cluster.health;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.security.ListenerCertificates;
+import dev.balsa.broker.security.TlsStatus;
+import java.math.BigInteger;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CertificateHealthTest {
+
+    private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
+
+    private final Map<String, KeyPair> keys = new HashMap<>();
+
+    private X509Certificate issue(String name, String issuer, int fromDay, int untilDay, GeneralName... hosts) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(256);
+        var builder = new JcaX509v3CertificateBuilder(
+                new X500Name("CN=" + issuer),
+                BigInteger.ONE,
+                Date.from(NOW.plus(Duration.ofDays(fromDay))),
+                Date.from(NOW.plus(Duration.ofDays(untilDay))),
+                new X500Name("CN=" + name),
+                keys.computeIfAbsent(name, _ -> generator.generateKeyPair()).getPublic());
+        if (hosts.length > 0) {
+            builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
+        }
+        PrivateKey key = keys.computeIfAbsent(issuer, _ -> generator.generateKeyPair()).getPrivate();
+        return new JcaX509CertificateConverter().getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+    }
+
+    private static String check(String address, List<X509Certificate> chain, List<X509Certificate> trusted) {
+        MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
+                .apply(MetadataRecords.brokerRegistered(new BrokerRegistration(1, new UUID(1, 1), address, "peer:1", "", false)))
+                .image();
+        List<TlsStatus> listeners = Stream.of("GRPC", "http")
+                .map(name -> new TlsStatus(name, new ListenerCertificates(chain, trusted), Optional.empty()))
+                .toList();
+        return new CertificateHealth(() -> listeners, CompletableFuture::new, () -> image, () -> NOW)
+                .checkBroker(1).stream().map(problem -> problem.severity() + " " + problem.kind()).collect(Collectors.joining(", "));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "host, -9, 8, ''",
+        "host, -9, 6, WARNING CERTIFICATE_EXPIRING",
+        "host, -9, -1, ERROR CERTIFICATE_EXPIRED",
+        "host, 1, 99, ERROR CERTIFICATE_INVALID",
+        "intermediate, -9, 6, WARNING CERTIFICATE_EXPIRING",
+        "intermediate, -9, -1, ERROR CERTIFICATE_EXPIRED",
+        "intermediate, 1, 99, ERROR CERTIFICATE_INVALID",
+        "root, -9, 6, WARNING CERTIFICATE_EXPIRING",
+        "root, -9, -1, WARNING CERTIFICATE_EXPIRED"
+    })
+    void everyCertificateOfThePathIsChecked(String changed, int fromDay, int untilDay, String expected) throws Exception {
+        List<X509Certificate> path = new ArrayList<>();
+        for (String name : List.of("host", "intermediate", "root")) {
+            String issuer = name.equals("host") ? "intermediate" : "root";
+            path.add(name.equals(changed) ? issue(name, issuer, fromDay, untilDay) : issue(name, issuer, -9, 99));
+        }
+        assertEquals(expected, check("host:1", path.subList(0, 2), List.of(path.get(2), issue("next", "next", -9, 999))));
+        assertEquals(expected, check("host:1", path, List.of()));
+    }
+
+    @Test
+    void expiredCaMattersOnlyWithoutASuccessor() throws Exception {
+        List<X509Certificate> chain = List.of(issue("host", "ca", -9, 99), issue("ca", "root", -9, -1), issue("ca", "root", -9, 99));
+        X509Certificate old = issue("old", "old", -9, -1);
+        assertEquals("", check("host:1", chain, List.of(old, issue("new", "new", -9, 99))));
+        assertEquals("WARNING CERTIFICATE_EXPIRED", check("host:1", chain, List.of(old)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"B1.example.com, true", "[fd00::1], true", "a.b.example.com, false", "example.com, false", "host, false", "10.0.0.1, false"})
+    void certificateMustNameTheAdvertisedHost(String host, boolean matches) throws Exception {
+        X509Certificate certificate = issue(
+                "host", "ca", -9, 99,
+                new GeneralName(GeneralName.dNSName, "*.example.com"),
+                new GeneralName(GeneralName.dNSName, "10.0.0.1"),
+                new GeneralName(GeneralName.iPAddress, "fd00:0:0:0:0:0:0:1"));
+        assertEquals(matches ? "" : "WARNING CERTIFICATE_HOST_MISMATCH", check(host + ":1", List.of(certificate), List.of()));
+    }
+}
