@@ -149,6 +149,7 @@ part_s3-servers() {
 }
 
 part_packages() {
+  require_clients
   require_debian runc:runc podman:podman /usr/lib/podman/netavark:netavark /usr/lib/podman/aardvark-dns:aardvark-dns \
     iptables:iptables systemd-analyze:systemd adduser:adduser openssl:openssl curl:curl ip:iproute2 nft:nftables \
     kcat:kcat "$python_packages/yaml:python3-yaml"

@@ -70,6 +70,7 @@ class Cluster:
         options.append("log.retention.check.interval.ms=500")
         if self.identities:
             options += self.identities.prepare_broker_options()
+            options += ["listeners=SASL_PLAINTEXT://127.0.0.1:0", "grpc.listener.names=SASL_PLAINTEXT"]
         secure = ["--secure"] if self.identities else []
         # A broker that sees two cores has one event loop, and one that sees four has two.
         for broker, cores in {1: 4, 2: 2, 3: 4}.items():

@@ -1,6 +1,7 @@
 """Authentication and authorization in every client. These tests run only with --secure."""
 
 import contextlib
+import re
 import socket
 import subprocess
 import threading
@@ -74,6 +75,19 @@ def test_each_credential_identifies_its_principal(t):
         equal(consumer.read(1), [str(offset)])
         consumer.commit()
         consumer.close()
+
+
+def test_password_without_tls_on_a_named_listener(t):
+    t.topic()
+    administrator(t).set_user(t.name, PASSWORD)
+    grant(t, ("WRITE", "TOPIC"), ("READ", "TOPIC"), ("READ", "GROUP"))
+    log = (t.cluster.state / "cluster/broker-1/server.log").read_text()
+    bootstrap = re.findall(r"serves clients at .*SASL_PLAINTEXT://([\d.:]+)", log)[-1]
+    login = {"user": t.name, "password": PASSWORD, "tls": False}
+    t.create("producer", bootstrap=bootstrap, security=login).write([record(t.name, "plain")])
+    equal(t.member(bootstrap=bootstrap, security=login).read(1), ["plain"])
+    wrong = t.create("admin", bootstrap=bootstrap, security=login | {"password": "wrong"})
+    equal(failure(wrong.list_topics).reason, "CREDENTIALS_INVALID")
 
 
 def test_kafka_client_shares_topics_and_acls(t):

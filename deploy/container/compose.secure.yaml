@@ -11,6 +11,7 @@ x-secure: &secure
     BALSA_SSL_CA_LOCATION: /etc/balsa/security/ca.pem
     BALSA_PEER_SSL_CA_LOCATION: /etc/balsa/security/ca.pem
     BALSA_PEER_SSL_ALLOWED_NAMES: balsa-broker
+    BALSA_LISTENER_SECURITY_PROTOCOL_MAP: HOST_GRPC:SASL_SSL,HOST_KAFKA:SASL_SSL
     BALSA_AUTHENTICATION_METHODS: certificate,password
     BALSA_AUTHORIZATION_ENABLE: "true"
     BALSA_SUPER_USERS: User:admin
@@ -18,7 +19,7 @@ x-secure: &secure
     BALSA_PROFILE: /etc/balsa/security/admin.properties
   # The image has no HTTPS client for /readyz. This check starts a JVM, so it runs less often.
   healthcheck:
-    test: [CMD, bash, -c, 'exec balsa topic list -b "localhost:$${BALSA_LISTENER##*:}"']
+    test: [CMD, balsa, topic, list, -b, "localhost:9092"]
     interval: 30s
     timeout: 25s
 

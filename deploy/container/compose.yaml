@@ -1,8 +1,8 @@
 # Three brokers on one machine, for development. See docs/guides/containers.md.
 #
-#   docker compose up -d                         # clients run in this network and bootstrap from broker-1:9092
-#   BALSA_HOST=localhost docker compose up -d    # clients run on the host and bootstrap from localhost:9092
+#   docker compose up -d
 #
+# Clients on the host bootstrap from localhost:9092, and clients in this network from broker-1:9092.
 # Kafka clients use port 9392 instead of 9092.
 name: balsa
 
@@ -31,7 +31,11 @@ x-broker: &broker
 x-environment: &environment
   BALSA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9192,2@broker-2:9192,3@broker-3:9192
   BALSA_PEER_LISTENER: 0.0.0.0:9192
-  BALSA_BOOTSTRAP: broker-1:9092,broker-2:9093,broker-3:9094
+  BALSA_BOOTSTRAP: broker-1:9092,broker-2:9092,broker-3:9092
+  # The image's listeners, on ports 9092 and 9392, serve other containers. These two serve the host.
+  BALSA_LISTENERS: HOST_GRPC://:19092,HOST_KAFKA://:19392
+  BALSA_GRPC_LISTENER_NAMES: HOST_GRPC
+  BALSA_LISTENER_SECURITY_PROTOCOL_MAP: HOST_GRPC:PLAINTEXT,HOST_KAFKA:PLAINTEXT
   # Backups and tiered topics go to a shared volume, unless your environment names an S3 bucket.
   BALSA_OBJECT_STORE_URL: ${BALSA_OBJECT_STORE_URL:-file:/var/lib/balsa-objects}
   BALSA_OBJECT_STORE_S3_ENDPOINT: ${BALSA_OBJECT_STORE_S3_ENDPOINT:-}
@@ -46,12 +50,10 @@ services:
     environment:
       <<: *environment
       BALSA_NODE_ID: "1"
-      BALSA_LISTENER: 0.0.0.0:9092
-      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-1}:9092
-      BALSA_KAFKA_LISTENER: 0.0.0.0:9392
-      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-1}:9392
+      BALSA_ADVERTISED_LISTENER: broker-1:9092
+      BALSA_ADVERTISED_LISTENERS: HOST_GRPC://${BALSA_HOST:-localhost}:9092,HOST_KAFKA://${BALSA_HOST:-localhost}:9392
       BALSA_ADVERTISED_PEER_LISTENER: broker-1:9192
-    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9292:9292", "127.0.0.1:9392:9392"]
+    ports: ["127.0.0.1:9092:19092", "127.0.0.1:9292:9292", "127.0.0.1:9392:19392"]
     volumes: ["broker-1:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
   broker-2:
@@ -59,12 +61,10 @@ services:
     environment:
       <<: *environment
       BALSA_NODE_ID: "2"
-      BALSA_LISTENER: 0.0.0.0:9093
-      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-2}:9093
-      BALSA_KAFKA_LISTENER: 0.0.0.0:9393
-      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-2}:9393
+      BALSA_ADVERTISED_LISTENER: broker-2:9092
+      BALSA_ADVERTISED_LISTENERS: HOST_GRPC://${BALSA_HOST:-localhost}:9093,HOST_KAFKA://${BALSA_HOST:-localhost}:9393
       BALSA_ADVERTISED_PEER_LISTENER: broker-2:9192
-    ports: ["127.0.0.1:9093:9093", "127.0.0.1:9293:9292", "127.0.0.1:9393:9393"]
+    ports: ["127.0.0.1:9093:19092", "127.0.0.1:9293:9292", "127.0.0.1:9393:19392"]
     volumes: ["broker-2:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
   broker-3:
@@ -72,12 +72,10 @@ services:
     environment:
       <<: *environment
       BALSA_NODE_ID: "3"
-      BALSA_LISTENER: 0.0.0.0:9094
-      BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-3}:9094
-      BALSA_KAFKA_LISTENER: 0.0.0.0:9394
-      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-3}:9394
+      BALSA_ADVERTISED_LISTENER: broker-3:9092
+      BALSA_ADVERTISED_LISTENERS: HOST_GRPC://${BALSA_HOST:-localhost}:9094,HOST_KAFKA://${BALSA_HOST:-localhost}:9394
       BALSA_ADVERTISED_PEER_LISTENER: broker-3:9192
-    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9294:9292", "127.0.0.1:9394:9394"]
+    ports: ["127.0.0.1:9094:19092", "127.0.0.1:9294:9292", "127.0.0.1:9394:19392"]
     volumes: ["broker-3:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
 volumes:

@@ -39,6 +39,7 @@ class Security:
         token: a JWT, or a function that returns one. The function runs before every request, on any thread, so it
             must return a cached token without blocking.
         token_file: a file that holds a JWT, as an alternative to token.
+        tls: False for a SASL_PLAINTEXT listener. Others on the network can then read the password or token.
     """
 
     ca_file: str | os.PathLike[str] | None = None
@@ -48,8 +49,11 @@ class Security:
     password: str | None = field(default=None, repr=False)
     token: str | Callable[[], str] | None = field(default=None, repr=False)
     token_file: str | os.PathLike[str] | None = None
+    tls: bool = True
 
     def __post_init__(self) -> None:
+        if not self.tls and (self.ca_file is not None or self.certificate_file is not None):
+            raise ValueError("ca_file and certificate_file need TLS; remove them, or tls=False")
         if (self.certificate_file is None) != (self.key_file is None):
             raise ValueError("certificate_file and key_file belong together; set both or neither")
         if (self.user is None) != (self.password is None):
@@ -72,7 +76,8 @@ class Credentials:
         self._probes: dict[str, tuple[float, str]] = {}
 
     def for_channel(self) -> Any:
-        return grpc.ssl_channel_credentials(*self._pem)
+        """Returns None without TLS."""
+        return grpc.ssl_channel_credentials(*self._pem) if self._security.tls else None
 
     def reload(self) -> bool:
         """Reads the files again if that is due. Returns whether connections need the new certificates."""
@@ -108,6 +113,8 @@ class Credentials:
 
     def explain(self, error: AttemptError, endpoint: str) -> AttemptError:
         """Tells a handshake that cannot succeed from a broken connection, which gRPC reports in the same way."""
+        if not self._security.tls:
+            return error
         if error.reason != "UNAVAILABLE" or not _HANDSHAKE_ERROR.search(error.message.replace(endpoint, "")):
             return error
         expiry, cause = self._probes.get(endpoint, (0.0, ""))
@@ -129,7 +136,7 @@ class Credentials:
             return f"{error.verify_message.rstrip('.')}; check ca_file, the address and the broker's certificate"
         except OSError as error:
             if getattr(error, "reason", None) in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
-                return "the port does not use TLS; remove the security option, or configure TLS on the broker"
+                return "the port does not use TLS; remove the security option, or set tls=False for SASL_PLAINTEXT"
         return ""
 
     def _read_pem(self) -> tuple[bytes | None, ...]:

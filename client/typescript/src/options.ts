@@ -34,6 +34,8 @@ export interface SecurityOptions {
   token?: string | (() => string | Promise<string>);
   /** A file that holds a JWT, as an alternative to `token`. */
   tokenFile?: string;
+  /** False for a `SASL_PLAINTEXT` listener. Others on the network can then read the password or token. Default: true. */
+  tls?: boolean;
 }
 
 /** `read_committed` omits the records of aborted transactions, and stops at the first open transaction. */

@@ -39,6 +39,7 @@ export class Credentials {
   }
 
   forChannel(): ChannelCredentials {
+    if (this.#options.tls === false) return credentials.createInsecure();
     return credentials.createFromSecureContext(this.#context);
   }
 
@@ -83,6 +84,7 @@ export class Credentials {
    * reports only that it failed, as it does for a broker that is down.
    */
   handshakeFailure(endpoint: string): BalsaError | undefined {
+    if (this.#options.tls === false) return undefined;
     if (this.#probes.has(endpoint)) return this.#probes.get(endpoint);
     this.#probes.set(endpoint, undefined);
     void this.#probe(endpoint).then((cause) => {
@@ -112,7 +114,7 @@ export class Credentials {
         if (socket.authorizationError) {
           resolve(`${error.message}. Check caFile, the address and the broker's certificate.`);
         } else if (/^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/.test(error.code ?? '')) {
-          resolve('the port does not use TLS. Remove the security option, or configure TLS on the broker.');
+          resolve('the port does not use TLS. Remove the security option, or set tls: false for SASL_PLAINTEXT.');
         }
       });
     }).catch(() => undefined);
@@ -150,9 +152,13 @@ function check(options: SecurityOptions): void {
     password: 'string',
     token: 'any',
     tokenFile: 'string',
+    tls: 'boolean',
   });
   const { certificateFile, keyFile, user, password, token, tokenFile } = options;
   if ((certificateFile == null) !== (keyFile == null)) throw new RangeError('Set both certificateFile and keyFile');
+  if (options.tls === false && (options.caFile ?? certificateFile) != null) {
+    throw new RangeError('caFile and certificateFile need TLS. Remove them, or tls: false.');
+  }
   if ((user == null) !== (password == null)) throw new RangeError('Set both user and password');
   if (user?.includes(':')) throw new RangeError("user must not contain a colon; give the name without 'User:'");
   if ([password, token, tokenFile].filter((option) => option != null).length > 1) {

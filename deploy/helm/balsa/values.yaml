@@ -20,6 +20,8 @@ config: {}
 # tls.crt, tls.key and ca.crt, as cert-manager writes them. Renewing them restarts no pod.
 security:
   enabled: false
+  # To secure a running cluster without a stop, upgrade with 1, 2, 3, 4 and 5 in turn. 0 is secure at once.
+  step: 0
   # The brokers' certificate. Its authority is trusted for brokers.
   brokerSecret: ""
   # The common names of the certificates that may join as brokers.
@@ -30,6 +32,23 @@ security:
   superUsers: ["User:admin"]
   # Besides certificate: password, jwt (with the jwt.* options in config) or anonymous.
   authenticationMethods: [certificate, password]
+
+# Listeners and services for clients outside Kubernetes. See docs/guides/kubernetes.md.
+external:
+  # NodePort or LoadBalancer; empty for none. Each broker gets a service, and one more leads to any broker.
+  type: ""
+  # The host that clients are told, where {id} stands for the broker's id. Required for LoadBalancer, as in
+  # balsa-{id}.example.com. For NodePort, the default is the IP address of the broker's node.
+  host: ""
+  # Instead of host: the names or IP addresses of broker 1, 2 and so on. A change restarts all pods.
+  hosts: []
+  # For NodePort: the ports to bootstrap from. Broker N has these ports plus N.
+  nodePorts: {grpc: 30100, kafka: 30400}
+  # For each broker's service, where {id} and {host} stand for the broker's; and for the bootstrap service.
+  annotations: {}
+  bootstrapAnnotations: {}
+  # For LoadBalancer: the networks that may connect, such as 10.0.0.0/8.
+  sourceRanges: []
 
 # The store for backups and tiered topics. Set either url or existingClaim.
 objectStore:

@@ -444,10 +444,11 @@ public final class Driver {
             }
         });
         if (command.has("security")) {
-            JsonObject security = command.getAsJsonObject("security");
+            JsonObject security = command.getAsJsonObject("security").deepCopy();
+            boolean tls = !security.has("tls") || security.remove("tls").getAsBoolean();
             security.keySet().forEach(field -> options.put(SECURITY_OPTIONS.get(field), text(security, field)));
             boolean sasl = security.has("user") || security.has("token_file");
-            options.put("security.protocol", sasl ? "SASL_SSL" : "SSL");
+            options.put("security.protocol", (sasl ? "SASL_" : "") + (tls ? "SSL" : "PLAINTEXT"));
             if (sasl) {
                 options.put("sasl.mechanism", security.has("user") ? "PLAIN" : "OAUTHBEARER");
             }

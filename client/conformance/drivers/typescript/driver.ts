@@ -48,6 +48,7 @@ const connection = (command: Json): ClientOptions => ({
     user: command.security.user,
     password: command.security.password,
     tokenFile: command.security.token_file,
+    tls: command.security.tls,
   },
 });
 

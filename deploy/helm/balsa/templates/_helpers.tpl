@@ -16,8 +16,23 @@
 {{ include "balsa.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{/* How far security is turned on: 0 for not at all, 1 to 5 as in security.step, and 6 for all of it on the usual ports. */}}
+{{- define "balsa.step" -}}
+{{ ternary (default 6 .Values.security.step) 0 .Values.security.enabled }}
+{{- end -}}
+
+{{/* Not empty while the brokers have the additional secure listeners, to which clients move. */}}
+{{- define "balsa.hasTlsPorts" -}}
+{{ if has (include "balsa.step" .) (list "3" "4" "5") }}true{{ end }}
+{{- end -}}
+
+{{/* A gRPC port that has the same security before and after the upgrade to these values. */}}
+{{- define "balsa.port" -}}
+{{ ternary 9093 9092 (has (include "balsa.step" .) (list "4" "5")) }}
+{{- end -}}
+
 {{- define "balsa.bootstrap" -}}
-{{ include "balsa.service" . }}:9092
+{{ include "balsa.service" . }}:{{ include "balsa.port" . }}
 {{- end -}}
 
 {{- define "balsa.selector" -}}
@@ -67,18 +82,52 @@ http.listener=0.0.0.0:9292
 http.allowed.hosts={{ include "balsa.name" . }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 {{- $reserved := splitList " " "node.id process.roles controller.quorum.voters log.dir log.dirs listener peer.listener kafka.listener http.listener advertised.listener advertised.kafka.listener advertised.peer.listener" }}
+{{- $step := int (include "balsa.step" .) }}
+{{- $methods := .Values.security.authenticationMethods }}
+{{- $secure := ternary "SASL_SSL" "SSL" (or (has "password" $methods) (has "jwt" $methods)) }}
+{{- $named := list }}
+{{- if include "balsa.hasTlsPorts" . }}
+{{- $named = concat $named (list (list "GRPC_TLS" 9093 $secure) (list "KAFKA_TLS" 9393 $secure)) }}
+{{- end }}
+{{- if (.Values.external).type }}
+{{- $protocol := ternary $secure "PLAINTEXT" (ge $step 4) }}
+{{- $named = concat $named (list (list "EXTERNAL_GRPC" 19092 $protocol) (list "EXTERNAL_KAFKA" 19392 $protocol)) }}
+{{- end }}
+{{- if $named }}
+{{- $listeners := list }}
+{{- $grpc := list }}
+{{- $protocols := ternary (list "GRPC:PLAINTEXT" "KAFKA:PLAINTEXT") list (eq $step 3) }}
+{{- range $named }}
+{{- $listeners = append $listeners (printf "%s://:%d" (first .) (index . 1)) }}
+{{- $protocols = append $protocols (printf "%s:%s" (first .) (last .)) }}
+{{- if contains "GRPC" (first .) }}{{ $grpc = append $grpc (first .) }}{{ end }}
+{{- end }}
+listeners={{ join "," $listeners }}
+grpc.listener.names={{ join "," $grpc }}
+listener.security.protocol.map={{ join "," $protocols }}
+{{- $reserved = concat $reserved (splitList " " "listeners advertised.listeners grpc.listener.names listener.security.protocol.map") }}
+{{- end }}
 {{- with .Values.security }}
 {{- if .enabled }}
 {{- if not (has "certificate" .authenticationMethods) }}{{ fail "the chart's hooks log in with a certificate; add certificate to security.authenticationMethods" }}{{ end }}
+{{- if lt $step 3 }}
+peer.ssl.mode={{ ternary "accept" "prefer" (eq $step 1) }}
+peer.ssl.certificate.location=/etc/balsa-tls/broker/tls.crt
+peer.ssl.key.location=/etc/balsa-tls/broker/tls.key
+{{- else }}
 ssl.certificate.location=/etc/balsa-tls/broker/tls.crt
 ssl.key.location=/etc/balsa-tls/broker/tls.key
 ssl.ca.location=/etc/balsa-tls/admin/ca.crt
+authentication.methods={{ join "," .authenticationMethods }}
+{{ ternary "authorization.enable" "authorization.log.only" (ge $step 5) }}=true
+super.users={{ join ";" .superUsers }}
+{{- end }}
+{{- if eq $step 3 }}
+http.plaintext.enable=true
+{{- end }}
 peer.ssl.ca.location=/etc/balsa-tls/broker/ca.crt
 peer.ssl.allowed.names={{ join "," .brokerNames }}
-authentication.methods={{ join "," .authenticationMethods }}
-authorization.enable=true
-super.users={{ join ";" .superUsers }}
-{{- $reserved = concat $reserved (splitList " " "ssl.certificate.location ssl.key.location ssl.ca.location peer.ssl.ca.location peer.ssl.allowed.names authentication.methods authorization.enable super.users http.ssl.enable") }}
+{{- $reserved = concat $reserved (splitList " " "ssl.certificate.location ssl.key.location ssl.ca.location peer.ssl.ca.location peer.ssl.allowed.names authentication.methods authorization.enable super.users http.ssl.enable peer.ssl.mode authorization.log.only http.plaintext.enable") }}
 {{- end }}
 {{- end }}
 {{- $store := default dict .Values.objectStore }}

@@ -1,3 +1,4 @@
+{{- $needsTls := ge (int (include "balsa.step" .)) 4 -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -33,7 +34,7 @@ spec:
             - {name: REPLICAS, value: "{{ .Values.replicas }}"}
             - {name: CONTROLLERS, value: "{{ include "balsa.controllers" . }}"}
             - {name: BALSA_BOOTSTRAP, value: "{{ include "balsa.bootstrap" . }}"}
-            {{- if .Values.security.enabled }}
+            {{- if $needsTls }}
             - {name: BALSA_PROFILE, value: /etc/balsa/admin.properties}
             {{- end }}
           resources:
@@ -41,12 +42,12 @@ spec:
             limits: {memory: 512Mi}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
-            {{- if .Values.security.enabled }}
+            {{- if $needsTls }}
             - {name: config, mountPath: /etc/balsa, readOnly: true}
             {{- include "balsa.tlsMounts" . | nindent 12 }}
             {{- end }}
       volumes:
-        {{- if .Values.security.enabled }}
+        {{- if $needsTls }}
         # The hook runs before the upgrade, so this profile suits the running brokers.
         - name: config
           configMap: {name: {{ include "balsa.name" . }}, optional: true}

@@ -15,7 +15,7 @@ spec:
       {{- include "balsa.selector" . | nindent 6 }}
   podMetricsEndpoints:
     - port: http
-      {{- if .Values.security.enabled }}
+      {{- if ge (int (include "balsa.step" .)) 4 }}
       scheme: https
       tlsConfig:
         # Prometheus connects to a pod's IP address, which the certificate does not name.

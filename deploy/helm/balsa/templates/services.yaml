@@ -14,6 +14,10 @@ spec:
   ports:
     - {name: client, port: 9092, targetPort: client}
     - {name: kafka, port: 9392, targetPort: kafka}
+    {{- if include "balsa.hasTlsPorts" . }}
+    - {name: client-tls, port: 9093, targetPort: client-tls}
+    - {name: kafka-tls, port: 9393, targetPort: kafka-tls}
+    {{- end }}
     - {name: peer, port: 9192, targetPort: peer}
 ---
 # Leads to any ready broker: the bootstrap address of clients, and the console.
@@ -30,4 +34,8 @@ spec:
   ports:
     - {name: client, port: 9092, targetPort: client}
     - {name: kafka, port: 9392, targetPort: kafka}
+    {{- if include "balsa.hasTlsPorts" . }}
+    - {name: client-tls, port: 9093, targetPort: client-tls}
+    - {name: kafka-tls, port: 9393, targetPort: kafka-tls}
+    {{- end }}
     - {name: http, port: 9292, targetPort: http}

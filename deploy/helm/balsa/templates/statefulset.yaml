@@ -1,7 +1,9 @@
 {{- $wait := ternary (int .Values.safeToStopSeconds) 0 (ge (len .Values.controllers) 3) -}}
 {{- $secure := .Values.security.enabled -}}
-{{- $scheme := ternary ", scheme: HTTPS" "" $secure -}}
+{{- $needsTls := ge (int (include "balsa.step" .)) 4 -}}
+{{- $scheme := ternary ", scheme: HTTPS" "" $needsTls -}}
 {{- $store := default dict .Values.objectStore -}}
+{{- $external := default dict .Values.external -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -67,6 +69,15 @@ spec:
       containers:
         - name: broker
           {{- include "balsa.container" . | nindent 10 }}
+          {{- if $external.type }}
+          command:
+            - bash
+            - -c
+            - |
+              {{- .Files.Get "files/start-external.sh" | trim | nindent 14 }}
+            - start-external
+          args: [server, start, --config, /etc/balsa/server.properties]
+          {{- end }}
           env:
             - name: POD_NAME
               valueFrom:
@@ -83,13 +94,25 @@ spec:
             - name: BALSA_ADVERTISED_PEER_LISTENER
               value: $(POD_NAME).{{ include "balsa.domain" . }}:9192
             - name: BALSA_BOOTSTRAP
-              {{- if $secure }}
-              value: $(BALSA_ADVERTISED_LISTENER),{{ include "balsa.bootstrap" . }}
+              {{- if $needsTls }}
+              value: $(POD_NAME).{{ include "balsa.domain" . }}:{{ include "balsa.port" . }},{{ include "balsa.bootstrap" . }}
             - name: BALSA_PROFILE
               value: /etc/balsa/admin.properties
               {{- else }}
               value: 127.0.0.1:9092,{{ include "balsa.bootstrap" . }}
               {{- end }}
+            {{- if $external.type }}
+            {{- $isNodePort := eq $external.type "NodePort" }}
+            - name: NODE_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            - {name: EXTERNAL_HOST, value: {{ quote $external.host }}}
+            - {name: EXTERNAL_HOSTS, value: {{ join " " $external.hosts | quote }}}
+            - {name: GRPC_PORT, value: "{{ ternary $external.nodePorts.grpc 9092 $isNodePort }}"}
+            - {name: KAFKA_PORT, value: "{{ ternary $external.nodePorts.kafka 9392 $isNodePort }}"}
+            - {name: PORT_STEP, value: "{{ ternary 1 0 $isNodePort }}"}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -103,6 +126,14 @@ spec:
             - {name: kafka, containerPort: 9392}
             - {name: peer, containerPort: 9192}
             - {name: http, containerPort: 9292}
+            {{- if include "balsa.hasTlsPorts" . }}
+            - {name: client-tls, containerPort: 9093}
+            - {name: kafka-tls, containerPort: 9393}
+            {{- end }}
+            {{- if $external.type }}
+            - {name: external-grpc, containerPort: 19092}
+            - {name: external-kafka, containerPort: 19392}
+            {{- end }}
           # /healthz succeeds during log recovery, so the startup probe covers only the start of the JVM.
           startupProbe:
             httpGet: {path: /healthz, port: http{{ $scheme }}}

@@ -172,7 +172,7 @@ public final class ErrorMapper {
             case CREDENTIALS_EXPIRED -> "again with a new certificate or token";
             case TLS_REQUIRED -> "--ca FILE, or a --profile FILE that sets security.protocol";
             case TLS_HANDSHAKE_FAILED ->
-                "another --ca FILE or --bootstrap; for a broker without TLS, -X security.protocol=PLAINTEXT";
+                "another --ca FILE or --bootstrap; for a broker without TLS, -X security.protocol=PLAINTEXT or SASL_PLAINTEXT";
             default -> CHECK_HEALTH;
         };
     }

@@ -3,6 +3,7 @@ package dev.balsa.cli;
 import dev.balsa.client.config.SecurityOptions;
 import java.io.Console;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -52,7 +53,7 @@ final class SecurityFlags {
             options.merge(
                     SecurityOptions.SECURITY_PROTOCOL,
                     "SSL",
-                    (old, ssl) -> old.equalsIgnoreCase("SASL_SSL") ? old : ssl);
+                    (old, ssl) -> old.toUpperCase(Locale.ROOT).startsWith("SASL") ? "SASL_SSL" : ssl);
         }
         if (certificate == null && user == null && tokenFile == null) {
             return;
@@ -62,7 +63,9 @@ final class SecurityFlags {
                         || name.startsWith("ssl.keystore.")
                         || name.startsWith("ssl.key.")
                         || name.equals(SecurityOptions.CERTIFICATE_LOCATION));
-        options.put(SecurityOptions.SECURITY_PROTOCOL, user == null && tokenFile == null ? "SSL" : "SASL_SSL");
+        if (certificate != null || !"SASL_PLAINTEXT".equalsIgnoreCase(options.get(SecurityOptions.SECURITY_PROTOCOL))) {
+            options.put(SecurityOptions.SECURITY_PROTOCOL, user == null && tokenFile == null ? "SSL" : "SASL_SSL");
+        }
         if (certificate != null) {
             options.put(SecurityOptions.CERTIFICATE_LOCATION, certificate.toString());
             options.put(

@@ -1,5 +1,6 @@
 package dev.balsa.cli.server;
 
+import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.server.BrokerSettings;
@@ -61,8 +62,11 @@ final class ImportConfigCommand implements Callable<Integer> {
             }
         }
         try {
-            BrokerSettings.of(
-                    new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read());
+            BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
+            // Without the unresolved lines, the others may only seem to conflict.
+            if (problems.isEmpty()) {
+                BrokerSettings.of(config);
+            }
         } catch (ConfigException e) {
             problems.addAll(e.problems());
         }

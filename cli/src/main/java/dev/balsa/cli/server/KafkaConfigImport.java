@@ -5,6 +5,7 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.KafkaOption;
 import dev.balsa.broker.config.TlsKeys;
+import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.server.ImportedOption.Outcome;
 import dev.balsa.common.config.ConfigKey;
@@ -12,6 +13,7 @@ import dev.balsa.common.config.ConfigType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -90,8 +92,16 @@ final class KafkaConfigImport {
                         name,
                         "Create the ACLs again with `balsa acl`.",
                         Map.of(BrokerKeys.AUTHORIZATION_ENABLE.name(), Boolean.toString(!value.isEmpty())));
-            default -> unchanged(name, value);
+            default ->
+                isForControllerListener(name)
+                        ? ImportedOption.dropped(name, "The options peer.ssl.* secure the connections between nodes.")
+                        : unchanged(name, value);
         };
+    }
+
+    private boolean isForControllerListener(String option) {
+        return ConfigType.elements(kafka.getOrDefault("controller.listener.names", "")).stream()
+                .anyMatch(listener -> option.startsWith("listener.name." + listener.toLowerCase(Locale.ROOT) + "."));
     }
 
     /** Kafka's default is 3, as is Balsa's unless there are fewer brokers. Valid factors have one digit. */
@@ -114,7 +124,8 @@ final class KafkaConfigImport {
 
     private static ImportedOption unchanged(String name, String value) {
         ConfigKey<?> option = KafkaOption.of(name)
-                .map(KafkaOption::definition)
+                .<ConfigKey<?>>map(KafkaOption::definition)
+                .or(() -> ListenerKeys.override(name))
                 .orElse(BrokerSettings.OPTIONS.broker().get(name));
         if (option == null) {
             return ImportedOption.dropped(name, "Neither Balsa nor Kafka 4.4 has this option.");

@@ -1,5 +1,8 @@
 package dev.balsa.cli.server;
 
+import dev.balsa.broker.config.ListenerKeys;
+import dev.balsa.broker.config.SecurityProtocol;
+import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.net.Endpoint;
 import java.net.InetAddress;
@@ -7,16 +10,14 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.stream.IntStream;
 
-/** Maps Kafka's named listeners to Balsa's: one for Kafka clients, one for gRPC clients and one for other nodes. */
+/** Keeps Kafka's client listeners, makes that of its controller the peer listener, and adds one for gRPC. */
 final class KafkaListenerImport {
     private static final String NAME = "listeners";
     private static final String ANY_HOST = "0.0.0.0";
@@ -38,15 +39,18 @@ final class KafkaListenerImport {
     /** @param voterAddress this node's address in the list of controllers */
     ImportedOption translate(Optional<String> voterAddress) {
         try {
-            return translate(parse(text), parse(kafka.getOrDefault("advertised.listeners", "")), voterAddress);
+            return translate(
+                    ListenerKeys.LISTENERS.parse(text),
+                    ListenerKeys.ADVERTISED.parse(kafka.getOrDefault("advertised.listeners", "")),
+                    voterAddress);
         } catch (IllegalArgumentException | UnknownHostException e) {
             return ImportedOption.unresolved(
-                    NAME, text, e.getMessage() + "; set kafka.listener and peer.listener instead.");
+                    NAME, text, e.getMessage() + ".");
         }
     }
 
     private ImportedOption translate(
-            SequencedMap<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<String> voterAddress)
+            Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<String> voterAddress)
             throws UnknownHostException {
         if (bound.isEmpty()) {
             throw new IllegalArgumentException("There is no listener");
@@ -64,46 +68,47 @@ final class KafkaListenerImport {
         String peerName = names.getLast();
         Endpoint client = Objects.requireNonNull(bound.get(clientName));
         Endpoint clientAddress = advertised.getOrDefault(clientName, client);
-        if (!controllers.contains(clientName)) {
-            put("kafka.listener", client, clientAddress);
-            notes.add("Kafka clients use " + clientName + ".");
-        }
         int grpcPort = unusedPort(bound, client.port() + GRPC_PORT_OFFSET);
         put("listener", client.withPort(grpcPort), clientAddress.withPort(grpcPort));
         notes.add("gRPC clients use port " + grpcPort + ".");
 
-        boolean hasPeerListener = controllers.contains(peerName) || (names.size() > 1 && internal.contains(peerName));
-        Endpoint peer = hasPeerListener
-                ? Objects.requireNonNull(bound.get(peerName))
-                : client.withPort(unusedPort(bound, client.port() + PEER_PORT_OFFSET));
-        Endpoint peerAddress =
-                hasPeerListener ? advertised.getOrDefault(peerName, peer) : clientAddress.withPort(peer.port());
+        Endpoint peer = Objects.requireNonNull(bound.get(peerName));
+        Endpoint peerAddress = advertised.getOrDefault(peerName, peer);
+        if (!controllers.contains(peerName)) {
+            peer = peer.withPort(unusedPort(bound, peer.port() + PEER_PORT_OFFSET));
+            peerAddress = peerAddress.withPort(peer.port());
+        }
         put("peer.listener", peer, voterAddress.map(Endpoint::parse).orElse(peerAddress));
         notes.add("Other nodes use port " + peer.port() + ".");
-        List<String> lost = names.stream()
-                .skip(1)
-                .filter(name -> !controllers.contains(name))
-                .toList();
-        boolean isPlaintext = names.stream().allMatch(this::isPlaintext);
-        if (isPlaintext && lost.isEmpty()) {
+        List<String> clients =
+                bound.keySet().stream().filter(name -> !controllers.contains(name)).toList();
+        keep(ListenerKeys.LISTENERS, clients, "://", bound);
+        keep(ListenerKeys.ADVERTISED, clients, "://", advertised);
+        keep(ListenerKeys.SECURITY_PROTOCOLS, clients, ":", protocols());
+        if (names.stream().allMatch(this::isPlaintext)) {
             return ImportedOption.translated(NAME, String.join(" ", notes), result);
         }
-        if (!lost.isEmpty()) {
-            notes.add("A broker has one Kafka listener, so check that the clients of " + String.join(" and ", lost)
-                    + " can reach the advertised address.");
-        }
-        if (!isPlaintext) {
-            notes.add("There is NO SECURITY yet: set ssl.certificate.location and authentication.methods.");
-        }
-        notes.add("Then remove the line listeners.");
-        result.put(NAME, text);
+        notes.add("These two ports have NO SECURITY yet: replace UNDECIDED with a security protocol, and set"
+                + " peer.ssl.ca.location and ssl.certificate.location.");
+        result.merge(ListenerKeys.SECURITY_PROTOCOLS.name(), "GRPC:UNDECIDED", (kept, grpc) -> kept + "," + grpc);
         return new ImportedOption(ImportedOption.Outcome.UNRESOLVED, NAME, String.join(" ", notes), result);
+    }
+
+    private void keep(ConfigKey<?> option, List<String> listeners, String separator, Map<String, ?> values) {
+        listeners.stream()
+                .filter(values::containsKey)
+                .forEach(name -> result.merge(
+                        option.name(), name + separator + values.get(name), (kept, next) -> kept + "," + next));
+    }
+
+    private Map<String, SecurityProtocol> protocols() {
+        return ListenerKeys.SECURITY_PROTOCOLS.parse(kafka.getOrDefault(ListenerKeys.SECURITY_PROTOCOLS.name(), ""));
     }
 
     /** Like Kafka, advertises the name of this host if no other is given. */
     private void put(String option, Endpoint bound, Endpoint advertised) throws UnknownHostException {
-        result.put(option, bound.toString());
-        if (List.of(ANY_HOST, "::").contains(advertised.host())) {
+        result.put(option, (bound.host().isEmpty() ? ANY_HOST : "") + bound);
+        if (advertised.host().isEmpty() || advertised.isWildcard()) {
             result.put(
                     "advertised." + option,
                     new Endpoint(InetAddress.getLocalHost().getCanonicalHostName(), advertised.port()).toString());
@@ -113,8 +118,8 @@ final class KafkaListenerImport {
     }
 
     private boolean isPlaintext(String listener) {
-        List<String> protocols = names("listener.security.protocol.map");
-        return protocols.isEmpty() ? !listener.matches("SSL|SASL_.*") : protocols.contains(listener + ":PLAINTEXT");
+        SecurityProtocol protocol = protocols().get(listener);
+        return protocol == null ? !listener.matches("SSL|SASL_.*") : protocol == SecurityProtocol.PLAINTEXT;
     }
 
     private List<String> names(String option) {
@@ -126,19 +131,5 @@ final class KafkaListenerImport {
                 .filter(port -> listeners.values().stream().noneMatch(listener -> listener.port() == port))
                 .findFirst()
                 .orElseThrow();
-    }
-
-    private static SequencedMap<String, Endpoint> parse(String listeners) {
-        SequencedMap<String, Endpoint> byName = new LinkedHashMap<>();
-        for (String listener : ConfigType.elements(listeners)) {
-            String[] parts = listener.split("://", 2);
-            if (parts.length < 2) {
-                throw new IllegalArgumentException("'" + listener + "' is not NAME://HOST:PORT");
-            }
-            byName.put(
-                    parts[0].toUpperCase(Locale.ROOT),
-                    Endpoint.parse(parts[1].startsWith(":") ? ANY_HOST + parts[1] : parts[1]));
-        }
-        return byName;
     }
 }

@@ -9,6 +9,8 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.ListenerKeys;
+import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.Balsa;
 import java.io.IOException;
@@ -69,13 +71,25 @@ class ImportConfigTest {
     @Test
     void clientsKeepTheirAddressAndTopicsTheirDefaults() throws Exception {
         BrokerConfig config = imported(STANDALONE, 0).read();
-        assertEquals("kafka.example:9092", config.text(BrokerKeys.ADVERTISED_KAFKA_LISTENER));
+        assertEquals("PLAINTEXT://kafka.example:9092", config.text(ListenerKeys.ADVERTISED));
         assertEquals("0.0.0.0:9492", config.text(BrokerKeys.LISTENER));
         assertEquals("localhost:9093", config.text(BrokerKeys.ADVERTISED_PEER_LISTENER));
         assertEquals(List.of("1@localhost:9093"), config.get(BrokerKeys.QUORUM_VOTERS));
         assertEquals(Map.of("log.retention.hours", "24", "log.segment.bytes", "1073741824"), config.topicDefaults());
         assertEquals(0, config.get(BrokerKeys.GROUP_TOPIC_REPLICATION_FACTOR));
         assertTrue(config.get(BrokerKeys.AUTO_CREATE_TOPICS_ENABLE));
+    }
+
+    @Test
+    void everyClientListenerIsKeptWithItsOptions() throws Exception {
+        BrokerConfig config = imported(STANDALONE + """
+            listeners=PLAINTEXT://:9092,HOST://localhost:29092,CONTROLLER://:9093
+            listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
+            listener.name.host.sasl.enabled.mechanisms=PLAIN
+            listener.name.controller.sasl.enabled.mechanisms=PLAIN
+            """, 0).read();
+        assertEquals("PLAINTEXT://:9092,HOST://localhost:29092", config.text(ListenerKeys.LISTENERS));
+        assertEquals(List.of("PLAIN"), config.forListener("HOST").get(TlsKeys.SASL_MECHANISMS));
     }
 
     @Test
@@ -105,8 +119,7 @@ class ImportConfigTest {
                 "listener.security.protocol.map=PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT",
                 "listener.name.external.plain.sasl.jaas.config=password=s3cret",
                 "min.insync.replicas=3",
-                "listeners=9092",
-                "listeners=PLAINTEXT://:9092,HOST://localhost:29092,CONTROLLER://:9093"
+                "listeners=9092"
             })
     void aBrokerDoesNotStartWithAnUnresolvedLine(String line) throws IOException {
         assertThrows(ConfigException.class, imported(STANDALONE + line, 1)::read);

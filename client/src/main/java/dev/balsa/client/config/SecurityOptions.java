@@ -49,8 +49,9 @@ public final class SecurityOptions {
     public static final List<ConfigKey<?>> KEYS = List.of(
             choice(
                     SECURITY_PROTOCOL,
-                    List.of("PLAINTEXT", "SSL", "SASL_SSL"),
-                    "SSL for TLS, with or without a client certificate; SASL_SSL for TLS with a password or token"),
+                    List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"),
+                    "SSL for TLS, with or without a client certificate; SASL_SSL for TLS with a password or token;"
+ + " SASL_PLAINTEXT sends them unencrypted"),
             label(CA_LOCATION, "PEM file with the CAs to trust; without this or a truststore, the JVM's CAs"),
             label(CERTIFICATE_LOCATION, "PEM file with the client's certificate; read again for each new connection"),
             label(KEY_LOCATION, "PEM file with the key of ssl.certificate.location"),
@@ -76,9 +77,9 @@ public final class SecurityOptions {
             choice(
                     MECHANISM,
                     List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"),
-                    "OAUTHBEARER sends a token; all others send the user name and password inside TLS"),
+                    "OAUTHBEARER sends a token; all others send the user name and password, so SCRAM needs TLS"),
             label(JAAS_CONFIG, "Kafka's login module line, of which only username and password are used"),
-            label(USERNAME, "user to log in as, with security.protocol=SASL_SSL"),
+            label(USERNAME, "user to log in as, with security.protocol=SASL_SSL or SASL_PLAINTEXT"),
             label(PASSWORD, "password of sasl.username"),
             label(PASSWORD_FILE, "file with the password; changes are picked up within a second"),
             label(TOKEN_FILE, "file with a JSON Web Token; changes are picked up within a second"),

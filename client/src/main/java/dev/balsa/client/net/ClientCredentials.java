@@ -43,7 +43,7 @@ final class ClientCredentials {
         Map<String, String> jaas = parseJaas(options.text(JAAS_CONFIG));
         String user = options.text(USERNAME).isEmpty() ? jaas.getOrDefault("username", "") : options.text(USERNAME);
         if (user.isEmpty() || user.contains(":")) {
-            throw new ConfigException("security.protocol=SASL_SSL needs a user name without a colon in " + USERNAME
+            throw new ConfigException("a SASL security.protocol needs a user name without a colon in " + USERNAME
                     + " or " + JAAS_CONFIG + ", or a token in " + TOKEN_FILE);
         }
         if (!options.text(PASSWORD_FILE).isEmpty()) {

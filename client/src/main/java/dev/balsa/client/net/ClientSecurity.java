@@ -32,6 +32,14 @@ public final class ClientSecurity {
             if (protocol.equals("SASL_SSL")) {
                 return new ChannelSecurity(new ClientTls(values).context(), ClientCredentials.of(values));
             }
+            if (protocol.equals("SASL_PLAINTEXT")) {
+                // An application that was ported from Kafka relies on SCRAM to keep its password off the network.
+                if (values.text(SecurityOptions.MECHANISM).startsWith("SCRAM")) {
+                    throw new ConfigException("gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password"
+                            + " unencrypted; use SASL_SSL, or accept that with sasl.mechanism=PLAIN");
+                }
+                return new ChannelSecurity(null, ClientCredentials.of(values));
+            }
             warnIfSet(
                     values,
                     protocol,

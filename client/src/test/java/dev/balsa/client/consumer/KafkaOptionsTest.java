@@ -275,7 +275,7 @@ class KafkaOptionsTest {
     @Test
     void rejectsUnsupportedDataAndSecurityOptions() {
         for (Map.Entry<String, String> option : Map.of(
-                        "security.protocol", "SASL_PLAINTEXT",
+                        "security.protocol", "TLS",
                         "interceptor.classes", "org.example.Masking",
                         "config.providers", "file",
                         "exclude.internal.topics", "false")

@@ -19,12 +19,6 @@ public record ChannelSecurity(
     public static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    public ChannelSecurity {
-        if (tls == null && authorization != null) {
-            throw new IllegalArgumentException("credentials must not be sent without TLS");
-        }
-    }
-
     public boolean isEncrypted() {
         return tls != null;
     }
