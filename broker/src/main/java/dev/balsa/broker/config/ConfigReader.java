@@ -126,7 +126,7 @@ public final class ConfigReader {
             return;
         }
         if (key == null && name.startsWith(ListenerKeys.PREFIX)) {
-            problems.add(errorPrefix + "unknown option '" + name + "'; listener.name.NAME. can be followed by "
+            problems.add(errorPrefix + "unknown option '" + name + "'; the name of a listener can be followed by "
                     + String.join(", ", ListenerKeys.PER_LISTENER.keySet()));
             return;
         }

@@ -47,7 +47,7 @@ final class ListenerResolver {
         addSimple(KAFKA, BrokerKeys.KAFKA_LISTENER, BrokerKeys.ADVERTISED_KAFKA_LISTENER, false);
         named.forEach(this::addNamed);
         if (listeners.stream().noneMatch(listener -> listener.protocol() == ListenerProtocol.GRPC)) {
-            problems.add("there is no gRPC listener, which the balsa command needs; set listener, or add one to listeners"
+            problems.add("there is no gRPC listener, which the command line needs; set listener, or add one to listeners"
                     + " and grpc.listener.names");
         }
         checkNames();
