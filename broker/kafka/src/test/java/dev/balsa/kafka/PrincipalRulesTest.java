@@ -23,7 +23,7 @@ class PrincipalRulesTest {
             "RULE:CN=a\\/(.*)/b\\/$1/",
             "RULE:CN=(?<last>.*)\\\\, (.*)/$2 ${last}\\$/",
             "RULE:(.*)/x$1/",
-            "RULE:CN=(.*?)/$1-/L trailing",
+            "RULE:CN=(.*?)/$1-/L",
             "RULE:OU=.*//",
             "RULE:billing/part/");
     private static final List<String> SUBJECTS = List.of(
@@ -46,7 +46,7 @@ class PrincipalRulesTest {
     @Test
     void aMalformedRuleIsRejectedBeforeAnyLogin() {
         for (String rules :
-                List.of("default", "DEFAULT/L", "RULE:a/b", "DEFAULT,CN", "RULE:(/b/", "RULE:a/$/", "RULE:a/${b}/")) {
+                List.of("default", "DEFAULT/L", "RULE:a/b", "RULE:a/b/LU", "DEFAULT,CN", "RULE:(/b/", "RULE:a/$/", "RULE:a/${b}/")) {
             assertThrows(IllegalArgumentException.class, () -> PrincipalRules.parse(rules), rules);
         }
     }

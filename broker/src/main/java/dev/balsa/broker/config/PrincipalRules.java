@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 public final class PrincipalRules {
     private static final String FIELD = "((?:[^/\\\\]|\\\\.)*+)/";
 
-    /** Kafka skips an empty rule, and any text between a rule and the next comma. */
+    /** As in Kafka, an empty rule is skipped. */
     private static final Pattern NEXT_RULE =
-            Pattern.compile("\\G\\s*(?:(DEFAULT)|RULE:" + FIELD + FIELD + "([LU]?)[^,]*)?\\s*(?:,|$)");
+            Pattern.compile("\\G\\s*(?:(DEFAULT)|RULE:" + FIELD + FIELD + "([LU]?))?\\s*(?:,|$)");
 
     private static final Pattern GROUP_REFERENCE = Pattern.compile("\\\\.|\\$(\\d)");
 
@@ -48,7 +48,7 @@ public final class PrincipalRules {
         for (int position = 0; position < text.length(); position = next.end()) {
             if (!next.find()) {
                 throw new IllegalArgumentException("'" + text.substring(position).strip()
-                        + "' starts with neither DEFAULT nor RULE:pattern/replacement/");
+                        + "' is neither DEFAULT nor RULE:pattern/replacement/[LU]");
             }
             if (next.group(1) != null) {
                 rules.add(rule("(?s).*", "$0", ""));

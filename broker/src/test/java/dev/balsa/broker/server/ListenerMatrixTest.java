@@ -198,10 +198,11 @@ class ListenerMatrixTest {
                     return acl.permission() == AclBinding.Permission.DENY ? allowed.denied() : allowed;
                 })
                 .toList();
-        if (!lent.isEmpty()) {
-            security.deleteAcls(lent);
+        List<AclBinding> removed = lent.stream().filter(acl -> !wanted.contains(acl)).toList();
+        if (!removed.isEmpty()) {
+            security.deleteAcls(removed);
         }
-        if (!wanted.isEmpty()) {
+        if (!lent.containsAll(wanted)) {
             security.createAcls(wanted);
         }
         lent = wanted;

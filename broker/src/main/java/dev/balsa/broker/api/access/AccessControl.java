@@ -128,7 +128,7 @@ public final class AccessControl implements MetadataListener {
     }
 
     private Enforcement enforcement(Principal principal) {
-        // Logging must neither fail a request nor judge it by the outdated ACLs of a broker that is catching up.
+        // Logging must neither fail a request nor check it against the outdated ACLs of a broker that is catching up.
         boolean isExempt = settings.superUsers().contains(principal.name())
                 || (settings.enforcement() == Enforcement.LOG_ONLY && !isLoaded());
         return isExempt ? Enforcement.OFF : settings.enforcement();
