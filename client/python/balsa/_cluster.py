@@ -15,7 +15,7 @@ from ._progress import ProgressLog
 from ._records import TopicPartition
 from ._security import Security
 from ._transport import Transport
-from ._window import MAX_PATIENCE, REQUEST_TIMEOUT, TransferWindow
+from ._window import MAX_FACTOR, REQUEST_TIMEOUT, TransferWindow
 from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
 
 log = logging.getLogger("balsa")
@@ -269,11 +269,11 @@ class Cluster:
         """Also returns the address that responded."""
         deadline = time.monotonic() + timeout
         partitions = [partition] if partition else []
-        hint, broker, definite, backoff, patience = "", "", True, 0.0, 1
+        hint, broker, definite, backoff, factor = "", "", True, 0.0, 1
         while True:
             limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
             if idempotent and Traffic.of(request) is Traffic.CONTROL:
-                limit = min(limit, patience * REQUEST_TIMEOUT)
+                limit = min(limit, factor * REQUEST_TIMEOUT)
             try:
                 endpoint = self.leader(partition) if partition else hint
                 call = self.start(request, response, endpoint, limit, partitions=partitions)
@@ -293,7 +293,7 @@ class Cluster:
                     self.partition_failed(partition, error, broker)
                 self.avoid(broker, error)
                 if error.reason == "DEADLINE_EXCEEDED":
-                    patience = min(2 * patience, MAX_PATIENCE)
+                    factor = min(2 * factor, MAX_FACTOR)
                 # A broker that is cut off may keep naming itself, or another that names it.
                 hint = "" if hint else error.leader
                 backoff = max(error.backoff, min(2 * backoff, _MAX_BACKOFF) if error.is_overload else 0)

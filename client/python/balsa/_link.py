@@ -11,7 +11,7 @@ from typing import Any
 from ._call import OVERDUE_AFTER, Call, Traffic
 from ._channel import Channel
 from ._errors import AttemptError
-from ._window import INITIAL_WINDOW, MAX_PATIENCE, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
+from ._window import INITIAL_WINDOW, MAX_FACTOR, MIN_WINDOW, REQUEST_TIMEOUT, TransferWindow
 from .v1.fetch_pb2 import FetchRequest
 
 log = logging.getLogger("balsa")
@@ -60,8 +60,8 @@ class Link:
         self._retired: list[_Connection] = []
         # Multiples of _MAX_SILENCE: for the broker, and for a connection by the types of its requests. A small
         # response says nothing about the time that a large one needs.
-        self._broker_patience = 1
-        self._patience: dict[type, float] = {}
+        self._broker_factor = 1
+        self._factors: dict[type, float] = {}
 
     @property
     def in_doubt(self) -> bool:
@@ -73,7 +73,7 @@ class Link:
     def start(self, call: Call[Any], message: bytes, timeout: float, headers: object) -> None:
         """The window may shorten the timeout of a transfer."""
         traffic, kind = Traffic.of(call.request), call.request.DESCRIPTOR
-        connection = self._connection(traffic, call.started, self._patience.get(type(call.request), 1))
+        connection = self._connection(traffic, call.started, self._factors.get(type(call.request), 1))
         call.size, call.transferred_before = len(message), self.window.transferred
         if traffic is not Traffic.CONTROL:
             allowance = self.window.allowance(call.size + sum(each.size for each in connection.calls))
@@ -127,9 +127,9 @@ class Link:
         connections, self._retired = self._retired, []
         return [_close(connection, cause, reason) for connection in connections]
 
-    def _connection(self, traffic: Traffic, now: float, patience: float = 1) -> _Connection:
+    def _connection(self, traffic: Traffic, now: float, factor: float = 1) -> _Connection:
         if traffic not in self._connections:
-            tcp_timeout = _TCP_TIMEOUT * max(1, patience / 2) if traffic is Traffic.DOWNLOAD else None
+            tcp_timeout = _TCP_TIMEOUT * max(1, factor / 2) if traffic is Traffic.DOWNLOAD else None
             self._connections[traffic] = _Connection(traffic, self._connect(tcp_timeout), now)
         return self._connections[traffic]
 
@@ -166,13 +166,13 @@ class Link:
             if self._spare and self._spare.probed is None:
                 self._connections[Traffic.CONTROL], self._spare = self._spare, None
         elif self.heard < probed:
-            silent = now >= probed + _MAX_SILENCE * self._broker_patience
+            silent = now >= probed + _MAX_SILENCE * self._broker_factor
             # A response that was already on its way does not show that this client still has a network.
             if not silent or anyone_heard < probed + OVERDUE_AFTER or (self.unreachable and not self.calls()):
                 self._probe_on_spare(probed, now)
                 return
             self.unreachable = True
-            self._broker_patience = min(2 * self._broker_patience, MAX_PATIENCE)
+            self._broker_factor = min(2 * self._broker_factor, MAX_FACTOR)
             self.close("the broker does not respond")
 
     def _probe_on_spare(self, probed: float, now: float) -> None:
@@ -200,18 +200,18 @@ class Link:
             size = sum(call.request.max_bytes for call in connection.calls if isinstance(call.request, FetchRequest))
             if size <= INITIAL_WINDOW:
                 return False
-        patience = max((self._patience.get(type(call.request), 1) for call in connection.calls), default=1)
-        return now >= connection.probed + patience * _MAX_SILENCE + self.window.allowance(size)
+        factor = max((self._factors.get(type(call.request), 1) for call in connection.calls), default=1)
+        return now >= connection.probed + factor * _MAX_SILENCE + self.window.allowance(size)
 
     def _close_dead(self, connection: _Connection) -> None:
-        self._double_patience({type(call.request) for call in connection.calls})
+        self._double_factors({type(call.request) for call in connection.calls})
         self.lost_since = connection.probed or self.lost_since
         del self._connections[connection.traffic]
         _close(connection, "the connection has stopped delivering", "UNAVAILABLE")
 
-    def _double_patience(self, kinds: set[type]) -> None:
+    def _double_factors(self, kinds: set[type]) -> None:
         for kind in kinds:
-            self._patience[kind] = min(2 * self._patience.get(kind, 1), MAX_PATIENCE)
+            self._factors[kind] = min(2 * self._factors.get(kind, 1), MAX_FACTOR)
 
     def _observe(self, connection: _Connection, outcome: bytes | AttemptError) -> None:
         if isinstance(outcome, AttemptError) and outcome.reason in _LOCAL_FAILURES:
@@ -244,8 +244,8 @@ class Link:
         elapsed, wait, size = self.heard - call.started, call.wait, max(call.size, received)
         if waited_ms:
             elapsed, wait = elapsed - waited_ms / 1000, 0.0
-        self._broker_patience = 1
-        self._patience[type(call.request)] = min(max(1, elapsed - wait), MAX_PATIENCE) if size > MIN_WINDOW else 1
+        self._broker_factor = 1
+        self._factors[type(call.request)] = min(max(1, elapsed - wait), MAX_FACTOR) if size > MIN_WINDOW else 1
         if traffic is not Traffic.CONTROL:
             self.window.completed(size, call.transferred_before, elapsed, wait)
 
@@ -257,7 +257,7 @@ class Link:
             # TCP has given up although the broker responds, perhaps because of a long queue on the link.
             if self._connections.get(connection.traffic) is connection:
                 self.window.shrink()
-                self._double_patience({type(call.request)})
+                self._double_factors({type(call.request)})
                 self._retired.append(self._connections.pop(connection.traffic))
 
 

@@ -9,7 +9,7 @@ from ._call import OVERDUE_AFTER, Call
 from ._errors import AttemptError, BalsaError, is_authentication_failure
 from ._retry_budget import RetryBudget
 from ._transport import Transport
-from ._window import MAX_PATIENCE, REQUEST_TIMEOUT
+from ._window import MAX_FACTOR, REQUEST_TIMEOUT
 from .v1.group_pb2 import FindCoordinatorRequest, FindCoordinatorResponse
 from .v1.metadata_pb2 import GetMetadataResponse
 from .v1.transaction_pb2 import FindTransactionCoordinatorRequest, FindTransactionCoordinatorResponse
@@ -135,7 +135,7 @@ class Monitor:
             self._overdue_interval = min(max(OVERDUE_AFTER, seconds), _METADATA_MAX_AGE)
         except AttemptError as error:
             if error.reason == "DEADLINE_EXCEEDED":
-                self._lookup_timeout = min(2 * lookup.timeout, MAX_PATIENCE * REQUEST_TIMEOUT)
+                self._lookup_timeout = min(2 * lookup.timeout, MAX_FACTOR * REQUEST_TIMEOUT)
             self.last_error, self._failing_since, self._stale = error, min(self._failing_since, now), True
             lasting = not error.retriable or now >= self._failing_since + _METADATA_MAX_AGE
             if lasting and topics and not self._warned and not self._closed:

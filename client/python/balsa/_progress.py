@@ -7,7 +7,7 @@ from dataclasses import dataclass
 log = logging.getLogger("balsa")
 
 _WARN_AFTER = 30.0
-# A subject that nobody has tried for this time has no work any more.
+# A subject that the client has not tried for this time has no work any more.
 _FORGET_AFTER = 20.0
 
 

@@ -1,6 +1,7 @@
 REQUEST_TIMEOUT = 10.0
 MIN_WINDOW = 16 << 10
-MAX_PATIENCE = 32
+# A timeout doubles up to this multiple of its value.
+MAX_FACTOR = 32
 INITIAL_WINDOW = 128 << 10
 _MAX_WINDOW = 32 << 20
 
@@ -32,7 +33,7 @@ class TransferWindow:
         self.timeout = max(REQUEST_TIMEOUT, 4 * self.latest, 0.9 * self.timeout)
 
     def expired(self, timeout: float) -> None:
-        self.timeout = max(self.timeout, min(2 * timeout, MAX_PATIENCE * REQUEST_TIMEOUT))
+        self.timeout = max(self.timeout, min(2 * timeout, MAX_FACTOR * REQUEST_TIMEOUT))
         self.shrink()
 
     def shrink(self) -> None:
