@@ -339,7 +339,7 @@ export class Admin implements AsyncDisposable {
   ): Promise<MessageShape<O>> {
     const limits = this.#cluster.limits(options);
     return this.#cluster.retry(limits, () =>
-      this.#cluster.call(method, request, { ...limits, waitMs: MAX_INT32 }).catch((error: unknown) => {
+      this.#cluster.call(method, request, { ...limits, once: true }).catch((error: unknown) => {
         throw error instanceof BalsaError && !error.definitelyNotWritten ? amend(error, { retriable: false }) : error;
       }),
     );

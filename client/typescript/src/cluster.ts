@@ -5,6 +5,7 @@ import type { LeaderHint } from './gen/balsa/v1/common_pb.js';
 import { MetadataService, type GetMetadataResponse, type TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
 import { duration, integer, MAX_INT32, type ClientOptions } from './options.js';
+import { Progress } from './progress.js';
 import type { TopicPartition } from './records.js';
 import { RetryBudget } from './retry-budget.js';
 import { now, type Limits } from './sync.js';
@@ -13,6 +14,8 @@ import { fromPartitionError } from './wire-errors.js';
 
 const METADATA_MAX_AGE_MS = 30_000;
 const METADATA_MIN_AGE_MS = 250;
+const REFRESH_OVERDUE_MS = 1_000;
+const LEADER_POLL_MS = 100;
 
 export interface Topic {
   readonly id: string;
@@ -26,6 +29,7 @@ interface CachedTopic extends Topic {
   /** Bounds the refreshes that find no new leader. */
   readonly refreshes: RetryBudget;
   refreshedAt: number;
+  refreshing?: boolean;
   stale: boolean;
 }
 
@@ -33,6 +37,7 @@ interface CachedTopic extends Topic {
 export class Cluster {
   readonly requestTimeoutMs: number;
   readonly warn: (warning: BalsaError) => void;
+  readonly progress: Progress;
   readonly #apiTimeoutMs: number;
   readonly #transport: Transport;
   readonly #topics = new Map<string, CachedTopic>();
@@ -44,6 +49,7 @@ export class Cluster {
     this.requestTimeoutMs = integer('requestTimeoutMs', options.requestTimeoutMs ?? 10_000, 1, MAX_INT32);
     this.#apiTimeoutMs = duration('apiTimeoutMs', options.apiTimeoutMs ?? 60_000);
     this.warn = options.onWarning ?? ((warning) => process.emitWarning(warning));
+    this.progress = new Progress(this.warn);
     this.#transport = new Transport(options, this.requestTimeoutMs, this.warn);
   }
 
@@ -58,8 +64,9 @@ export class Cluster {
     request: MessageInitShape<I>,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
+    const { deadline, signal } = options;
     // Naming a topic keeps the response small; an empty list would describe them all.
-    const clusterId = this.#id ?? (await this.metadata(['__groups'], options)).clusterId;
+    const clusterId = this.#id ?? (await this.metadata(['__groups'], { deadline, signal })).clusterId;
     return this.#transport.call(method, { ...request, clusterId }, options);
   }
 
@@ -72,8 +79,8 @@ export class Cluster {
     return this.retry(limits, () => this.call(method, request, limits));
   }
 
-  /** Repeats an attempt until it succeeds, fails permanently or reaches its limits. */
-  async retry<T>(limits: Limits, attempt: () => Promise<T>): Promise<T> {
+  /** Repeats an attempt until it succeeds, fails permanently or reaches its limits. See `backoff` for `moved`. */
+  async retry<T>(limits: Limits, attempt: () => Promise<T>, moved?: () => boolean): Promise<T> {
     let definitelyNotWritten = true;
     for (let failures = 1; ; failures++) {
       try {
@@ -82,7 +89,7 @@ export class Cluster {
         if (!(error instanceof BalsaError)) throw error;
         definitelyNotWritten &&= error.definitelyNotWritten;
         if (!error.retriable) throw amend(error, { definitelyNotWritten });
-        await this.backoff(failures, error, limits).catch((stopped: unknown) => {
+        await this.backoff(failures, error, limits, moved).catch((stopped: unknown) => {
           throw amend(stopped, { definitelyNotWritten });
         });
         if (now() >= limits.deadline) {
@@ -93,10 +100,27 @@ export class Cluster {
     }
   }
 
-  /** Waits exponentially longer, up to about 1 s, with jitter. Rejects when closed or cancelled. */
-  backoff(failures: number, error: BalsaError, { deadline, signal }: Limits = { deadline: Infinity }): Promise<void> {
+  /**
+   * Waits exponentially longer, up to about 1 s, with jitter, or until the leader has `moved`. Rejects when closed or
+   * cancelled.
+   */
+  async backoff(
+    failures: number,
+    error: BalsaError,
+    { deadline, signal }: Limits = { deadline: Infinity },
+    moved?: () => boolean,
+  ): Promise<void> {
+    this.observeFailure(error);
     const delayMs = Math.max(Math.min(10 * 2 ** failures, 1_000), error.retryAfterMs) * (1 + Math.random() / 4);
-    return this.#transport.sleep(Math.min(delayMs, deadline - now()), signal);
+    const until = Math.min(now() + delayMs, deadline);
+    const polls = moved && (isLeaderless(error) || error.reason === 'NETWORK');
+    do await this.#transport.sleep(Math.min(until - now(), polls ? LEADER_POLL_MS : Infinity), signal);
+    while (polls && now() < until && !moved());
+  }
+
+  /** Notes an error after which the request will be repeated. */
+  observeFailure(error: BalsaError): void {
+    if (isLeaderless(error)) this.#transport.foundNoLeader();
   }
 
   /** Returns the budget for the writes that are resent to a leader because it was overloaded. */
@@ -160,6 +184,17 @@ export class Cluster {
     return this.#cached(topic)?.leaders[partition]?.endpoint ?? '';
   }
 
+  /** Returns whether the partition has another leader than this one, and otherwise looks for one in the background. */
+  hasLeft(target: TopicPartition, leader: string): boolean {
+    if (this.leader(target) === leader) this.redirect(target);
+    return this.leader(target) !== leader;
+  }
+
+  /** Returns how many bytes a write to the partition should have at most, to suit the link. */
+  uploadBytes(target: TopicPartition): number {
+    return this.#transport.uploadBytes(this.leader(target));
+  }
+
   /** Returns a broker's address, or an empty string. */
   endpoint(brokerId: number): string {
     return this.#endpoints.get(brokerId) ?? '';
@@ -173,8 +208,8 @@ export class Cluster {
   redirect({ topic, partition }: TopicPartition, hint?: LeaderHint): void {
     const cached = this.#topics.get(topic);
     if (!cached) return;
-    if (hint?.endpoint && partition < cached.partitions)
-      cached.leaders[partition] = newer(cached.leaders[partition], hint);
+    const isNews = hint?.endpoint && hint.leaderEpoch > (cached.leaders[partition]?.leaderEpoch ?? -1);
+    if (isNews && partition < cached.partitions) cached.leaders[partition] = hint;
     else cached.stale = true;
   }
 
@@ -185,20 +220,25 @@ export class Cluster {
   }
 
   close(): void {
+    this.progress.close();
     this.#transport.close();
   }
 
   #cached(name: string): CachedTopic | undefined {
     const topic = this.#topics.get(name);
+    const minAgeMs = topic?.refreshing ? REFRESH_OVERDUE_MS : METADATA_MIN_AGE_MS;
     if (
       topic &&
-      now() - topic.refreshedAt > (topic.stale ? METADATA_MIN_AGE_MS : METADATA_MAX_AGE_MS) &&
+      now() - topic.refreshedAt > (topic.stale ? minAgeMs : METADATA_MAX_AGE_MS) &&
       topic.refreshes.tryAcquire()
     ) {
       topic.refreshedAt = now();
       topic.stale = false;
+      topic.refreshing = true;
       // The requests that use the topic report any lasting failure.
-      this.metadata([name], {}).catch(() => (topic.stale = true));
+      this.metadata([name], {})
+        .catch(() => (topic.stale = true))
+        .finally(() => (topic.refreshing = false));
     }
     return topic;
   }
@@ -226,6 +266,10 @@ export class Cluster {
     this.#topics.set(name, topic);
     return topic;
   }
+}
+
+function isLeaderless(error: BalsaError): boolean {
+  return hasReason(error, 'NO_LEADER', 'NOT_LEADER', 'NOT_COORDINATOR', 'QUORUM_LOST', 'LEADERSHIP_LOST');
 }
 
 function newer(known: LeaderHint | undefined, hint: LeaderHint | undefined): LeaderHint | undefined {

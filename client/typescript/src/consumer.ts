@@ -163,7 +163,8 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
     this.#autoCommitIntervalMs = integer('autoCommitIntervalMs', options.autoCommitIntervalMs ?? 5_000, 1);
     this.#maxPollRecords = integer('maxPollRecords', options.maxPollRecords ?? 500, 1);
     this.#cluster = new Cluster(options);
-    this.#coordinator = options.groupId === undefined ? undefined : new Coordinator(this.#cluster, options.groupId);
+    this.#coordinator =
+      options.groupId === undefined ? undefined : new Coordinator(this.#cluster, 'group', options.groupId);
     if (this.#autoCommit) this.#requireGroup('autoCommit');
     this.#fetcher = new Fetcher(this.#cluster, this.#coordinator, {
       autoOffsetReset: this.#autoOffsetReset,
@@ -289,7 +290,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
     const committed = this.#commits.run(() => {
       throwIfCancelled(signal);
       begun = true;
-      return coordinator.request(OffsetService.method.commitOffsets, request, deadline);
+      return coordinator.request(OffsetService.method.commitOffsets, request, { deadline });
     });
     const response = await untilCancelled(committed, signal, () => begun);
     const error = response.offsets.find((result) => result.error)?.error;
@@ -571,7 +572,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
   #groupOffsets(offsets: readonly PartitionOffset[]): GroupOffsets {
     const member = this.#subscription?.member;
     return {
-      groupId: this.#requireGroup('groupOffsets').group,
+      groupId: this.#requireGroup('groupOffsets').name,
       offsets: offsets.map((entry) => ({
         ...targetOf(entry),
         offset: entry.offset,

@@ -17,6 +17,10 @@ export type ErrorReason =
   | 'READ_AHEAD'
   /** A warning: the handler of a queue has thrown `cause`, so its record is released. */
   | 'HANDLER_FAILED'
+  /** A warning: a partition, group or queue has had no successful response for 30 s. `cause` holds the last error. */
+  | 'NO_PROGRESS'
+  /** A warning that ends a `NO_PROGRESS`. */
+  | 'PROGRESS_RESUMED'
   /** A call is not allowed with the producer's options or in its current state, and had no effect. */
   | 'ILLEGAL_STATE'
   /** The call's `signal` has aborted. `cause` holds the signal's reason. */

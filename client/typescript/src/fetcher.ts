@@ -6,13 +6,15 @@ import type { IsolationLevel, PartitionError } from './gen/balsa/v1/common_pb.js
 import { FetchConsistency, FetchService, type FetchedPartition, type FetchResponse } from './gen/balsa/v1/fetch_pb.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import type { OffsetReset, PartitionState } from './partition-state.js';
+import type { Attempts } from './progress.js';
 import { nameOf, targetOf, type ConsumerRecord } from './records.js';
 import { now } from './sync.js';
 import { fromPartitionError } from './wire-errors.js';
 
-const FAILURES_BEFORE_WARNING = 10;
+const MAX_RESPONSE_BYTES = 3 << 20;
 const MAX_PARTITIONS_PER_REQUEST = 1_000;
 const MAX_FORMER_POSITIONS = 10_000;
+const IDLE_MS = 15_000;
 const CLOSE_TIMEOUT_MS = 500;
 /** The leader is asked again after this time, since the placement may have changed. */
 const FOLLOWER_MS = 300_000;
@@ -52,6 +54,7 @@ export class Fetcher {
   readonly #ready = new Set<PartitionState>();
   /** Where the consumer left partitions, by `nameOf`, since the offsets that an application commits name no topic id. */
   readonly #former = new Map<string, { topicId: string; position: bigint }>();
+  #askedAt = 0;
 
   constructor(cluster: Cluster, coordinator: Coordinator | undefined, settings: FetcherSettings) {
     this.#cluster = cluster;
@@ -111,6 +114,7 @@ export class Fetcher {
 
   /** Starts the requests that are due, without waiting for them. */
   sendRequests(): void {
+    this.#askedAt = now();
     const uncommitted: PartitionState[] = [];
     const resets = new Map<string, PartitionState[]>();
     const fetches = new Map<FetchSession, PartitionState[]>();
@@ -169,6 +173,7 @@ export class Fetcher {
       versions.delete(state);
     };
     for (const state of states) state.busy = true;
+    for (const state of states) this.#expect(state);
     let failure: unknown;
     try {
       await request(states, apply);
@@ -195,6 +200,7 @@ export class Fetcher {
           new BalsaError('UNKNOWN_TOPIC', `The offset of ${nameOf(state)} belongs to another topic id`),
         );
       }
+      this.#cluster.progress.succeeded(nameOf(state));
       state.position = offset ?? state.resetOffset ?? state.fallback;
     });
   }
@@ -209,10 +215,12 @@ export class Fetcher {
           : ({ case: 'latest', value: true } as const),
     }));
     const request = { partitions, isolationLevel: this.#settings.isolationLevel };
-    const { offsets } = await this.#cluster.call(FetchService.method.listOffsets, request, { endpoint });
+    const superseded = () => states.some((state) => this.#cluster.hasLeft(state, endpoint));
+    const { offsets } = await this.#cluster.call(FetchService.method.listOffsets, request, { endpoint, superseded });
     zip(states, offsets, apply, (state, { outcome }) => {
-      if (outcome.case === 'offset') state.position = state.resetOffset = outcome.value;
-      else this.#reject(state, outcome.value);
+      if (outcome.case !== 'offset') return this.#reject(state, outcome.value);
+      this.#cluster.progress.succeeded(nameOf(state));
+      state.position = state.resetOffset = outcome.value;
     });
   }
 
@@ -233,14 +241,23 @@ export class Fetcher {
     const consistency = rack ? FetchConsistency.FOLLOWER : FetchConsistency.LEADER;
     const routing = { session: session.begin(added), noForward: true, rack, consistency };
     const request = { partitions, maxWaitMs, isolationLevel: this.#settings.isolationLevel, ...(direct && routing) };
+    const dueAt = now() + maxWaitMs;
+    const hasMoved = (state: PartitionState) => !state.replica?.follower && this.#cluster.hasLeft(state, endpoint);
+    const options = {
+      endpoint,
+      direct,
+      waitMs: maxWaitMs,
+      maxBytes: (windowBytes: number) => Math.min(windowBytes, MAX_RESPONSE_BYTES),
+      superseded: () => [...session.members.values()].some(hasMoved),
+    };
     try {
-      const options = { endpoint, direct, waitMs: maxWaitMs };
       this.#onFetched(session, await this.#cluster.call(FetchService.method.fetch, request, options));
     } catch (thrown) {
       // An eviction says nothing about the partitions, so the full request follows at once.
       if (!incremental || !hasReason(thrown, 'FETCH_SESSION_NOT_FOUND')) {
         const error = amend(thrown);
         for (const state of session.members.values()) {
+          this.#expect(state, dueAt);
           if (!fallBack(session, state, error)) this.#fail(state, error);
         }
       }
@@ -271,6 +288,7 @@ export class Fetcher {
       return;
     }
     const { leaderEpoch, preferredReadReplica, records, nextOffset } = outcome.value;
+    this.#cluster.progress.succeeded(nameOf(state));
     this.#cluster.observeEpoch(state, leaderEpoch);
     if (preferredReadReplica !== undefined) {
       const follower = this.#cluster.endpoint(preferredReadReplica);
@@ -297,17 +315,26 @@ export class Fetcher {
 
   /** Reports a permanent error, and keeps the partition out of requests for a backoff. */
   #fail(state: PartitionState, error: BalsaError, rejection?: PartitionError): void {
+    const leader = this.#cluster.leader(state);
+    Object.assign(this.#expect(state), { broker: leader, error });
     this.#cluster.redirect(state, rejection?.leader);
     state.busy = true;
     const recover = async () => {
       if (hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION')) await this.#checkTopic(state);
       else if (!error.retriable) this.#report(state, error);
-      if (++state.failures === FAILURES_BEFORE_WARNING && !state.error) this.#cluster.warn(error);
-      await this.#cluster.backoff(state.failures, error);
+      await this.#cluster.backoff(++state.failures, error, undefined, () => this.#cluster.hasLeft(state, leader));
       state.busy = false;
       this.#settings.changed();
     };
     recover().catch((failure: unknown) => this.#report(state, amend(failure)));
+  }
+
+  #expect(state: PartitionState, since?: number): Attempts {
+    // Only a poll repeats a request, so an application that does not poll has no work.
+    const remains = () =>
+      this.states.get(nameOf(state)) === state &&
+      (state.busy || state.session !== undefined || (!state.paused && now() - this.#askedAt < IDLE_MS));
+    return this.#cluster.progress.expect(nameOf(state), remains, since);
   }
 
   /** Distinguishes a lagging broker from a deleted or recreated topic. */

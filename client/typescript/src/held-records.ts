@@ -2,8 +2,12 @@ import type { Delivery } from './delivery.js';
 import type { BalsaError } from './errors.js';
 import type { Action, Received } from './queue-calls.js';
 
-/** The prefetch is what the handlers finish in this time. */
+/** The prefetch is what the handlers finish in this time plus two round trips. */
 const PREFETCH_MS = 50;
+const MAX_PREFETCH_MS = 500;
+/** From this round trip on, small responses would limit the rate. */
+const LONG_LINK_MS = 20;
+const LONG_LINK_RECORDS = 1_000;
 const MAX_WAITING_MS = 1_000;
 const MAX_UNCONFIRMED = 1_000;
 const LAPSE_REPORT_INTERVAL_MS = 10_000;
@@ -57,6 +61,8 @@ export class HeldRecords {
   readonly #unsent: Outgoing[] = [];
   readonly #retries: Outgoing[] = [];
   #running = 0;
+  /** Of the last receive, without its wait for records. */
+  #roundTripMs = 0;
   #meanHandlerMs: number | undefined;
   #alone: Held | undefined;
   #isolation: Isolation = 'none';
@@ -76,8 +82,10 @@ export class HeldRecords {
   /** How many records to receive; 0 until a request is worthwhile. */
   get demand(): number {
     if (this.#isolation !== 'none' || this.#returning.size > 0) return 0;
-    const wanted = Math.floor((this.#concurrency * PREFETCH_MS) / (this.#meanHandlerMs ?? Infinity));
-    const prefetch = Math.min(wanted, Math.max(32, 4 * this.#concurrency));
+    const prefetchMs = Math.min(PREFETCH_MS + 2 * this.#roundTripMs, MAX_PREFETCH_MS);
+    const wanted = Math.floor((this.#concurrency * prefetchMs) / (this.#meanHandlerMs ?? Infinity));
+    const limit = Math.max(this.#roundTripMs < LONG_LINK_MS ? 32 : LONG_LINK_RECORDS, 4 * this.#concurrency);
+    const prefetch = Math.min(wanted, limit);
     const unfinished = this.#running + this.#waiting.size;
     const room = this.#concurrency + prefetch - unfinished;
     return room > prefetch / 4 && this.size - unfinished < MAX_UNCONFIRMED ? room : 0;
@@ -90,6 +98,7 @@ export class HeldRecords {
 
   add({ delivery, runAlone, lockedAt }: Received, now: number): void {
     const held = { delivery, receivedAt: now, lockedAt, lockMs: delivery.lockMs };
+    this.#roundTripMs = Math.max(0, now - lockedAt);
     this.#all.add(held);
     (runAlone ? this.#waitingToRunAlone : this.#waiting).add(held);
   }

@@ -5,8 +5,6 @@ import { amend, BalsaError, hasReason } from './errors.js';
 import { GroupService, type GroupPartitions } from './gen/balsa/v1/group_pb.js';
 import { now } from './sync.js';
 
-const FAILURES_BEFORE_WARNING = 10;
-
 export interface MemberSettings {
   readonly subscription: { topics: string[]; topicPattern: string };
   readonly instanceId: string;
@@ -84,24 +82,29 @@ export class Membership {
   async leave(cause: string, keepPartitions = false): Promise<void> {
     if (this.ended) return;
     this.#end(
-      new BalsaError('UNKNOWN_MEMBER', `The consumer left group ${this.#coordinator.group}: ${cause}`, {
+      new BalsaError('UNKNOWN_MEMBER', `The consumer left group ${this.#coordinator.name}: ${cause}`, {
         retriable: true,
       }),
     );
     const request = { memberId: this.memberId, memberEpoch: this.assignment.epoch, cause, keepPartitions };
     try {
-      await this.#coordinator.request(GroupService.method.leaveGroup, request, now() + this.#cluster.requestTimeoutMs);
+      await this.#coordinator.request(GroupService.method.leaveGroup, request, {
+        deadline: now() + this.#cluster.requestTimeoutMs,
+      });
     } catch (error) {
       if (!hasReason(error, 'UNKNOWN_MEMBER', 'UNKNOWN_GROUP', 'CLOSED')) this.#cluster.warn(amend(error));
     }
   }
 
   async #run(): Promise<void> {
+    const subject = `group ${this.#coordinator.name}`;
     for (let failures = 0; !this.ended; ) {
       if (this.#host.idleMs() > this.settings.rebalanceTimeoutMs) return this.leave('maxPollIntervalMs was exceeded');
       const { signal } = (this.#heartbeat = new AbortController());
+      const attempts = this.#cluster.progress.expect(subject, () => !this.ended, now() + this.#waitMs);
       try {
-        await this.#sendHeartbeat(signal);
+        await this.#sendHeartbeat(signal, (broker) => (attempts.broker = broker));
+        this.#cluster.progress.succeeded(subject);
         failures = 0;
       } catch (thrown) {
         if (signal.aborted) continue;
@@ -109,18 +112,22 @@ export class Membership {
         if (hasReason(error, 'UNKNOWN_MEMBER', 'FENCED_MEMBER_EPOCH'))
           return this.#end(amend(error, { retriable: true }));
         if (!error.retriable) throw error;
-        if (++failures === FAILURES_BEFORE_WARNING) this.#cluster.warn(error);
-        await this.#cluster.backoff(failures, error);
+        attempts.error = error;
+        await this.#cluster.backoff(++failures, error);
       }
     }
   }
 
-  async #sendHeartbeat(signal: AbortSignal): Promise<void> {
+  /** A member outside its session cannot consume, so it needs the response at once. */
+  get #waitMs(): number {
+    return this.inSession ? Math.min(this.settings.heartbeatIntervalMs, 30_000) : 0;
+  }
+
+  async #sendHeartbeat(signal: AbortSignal, onRouted: (endpoint: string) => void): Promise<void> {
     const { epoch, topics } = this.assignment;
     const { heartbeatIntervalMs, sessionTimeoutMs } = this.settings;
     const sentAt = now();
-    // A member outside its session cannot consume, so it needs the response at once.
-    const waitMs = this.inSession ? Math.min(heartbeatIntervalMs, 30_000) : 0;
+    const waitMs = this.#waitMs;
     const response = await this.#coordinator.call(
       GroupService.method.groupHeartbeat,
       {
@@ -132,7 +139,7 @@ export class Membership {
         maxWaitMs: waitMs,
       },
       // Leaves time to find another coordinator before the session ends.
-      { waitMs, signal, deadline: sentAt + (heartbeatIntervalMs + sessionTimeoutMs) / 2 },
+      { waitMs, signal, onRouted, deadline: sentAt + (heartbeatIntervalMs + sessionTimeoutMs) / 2 },
     );
     this.#sessionEndsAt = sentAt + response.sessionTimeoutMs;
     if (response.memberEpoch > epoch)

@@ -12,7 +12,7 @@ export interface ClientOptions {
   singleAddress?: boolean;
   /** Turns on TLS, and identifies the client. Default: plaintext. */
   security?: SecurityOptions;
-  /** The time limit of one attempt of a request. Default: 10,000. */
+  /** How long one attempt of a request may make no progress. Writes on a slow link get longer. Default: 10,000. */
   requestTimeoutMs?: number;
   /** The time limit of an admin operation, commit or lookup, including retries. Default: 60,000. */
   apiTimeoutMs?: number;

@@ -141,6 +141,11 @@ export class PartitionWriter {
   }
 
   async #deliver(records: PendingRecord[], deadline: number): Promise<void> {
+    // A retry must repeat the same records, so this is the last chance to fit them to the link.
+    const bytes = records.reduce((sum, pending) => sum + pending.bytes, 0);
+    if (records.length > 1 && bytes > this.#context.cluster.uploadBytes(this.#target)) {
+      return this.#deliverHalves(records, deadline);
+    }
     let appended: Appended;
     try {
       appended = await this.#write(
@@ -156,8 +161,7 @@ export class PartitionWriter {
         hasReason(error, 'RECORD_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP')
       ) {
         // Splitting fails only the records that are at fault.
-        await this.#deliver(records.slice(0, records.length >> 1), deadline);
-        return this.#deliver(records.slice(records.length >> 1), deadline);
+        return this.#deliverHalves(records, deadline);
       }
       const outcome = this.#transaction?.fail(error) ?? error;
       return records.forEach((pending) => pending.complete(outcome));
@@ -168,6 +172,11 @@ export class PartitionWriter {
       const offset = baseOffset < 0n ? -1n : baseOffset + BigInt(index);
       complete({ ...this.#target, offset, timestamp: Number(brokerTime ? appendTimeMs : record.timestampMs) });
     });
+  }
+
+  async #deliverHalves(records: PendingRecord[], deadline: number): Promise<void> {
+    await this.#deliver(records.slice(0, records.length >> 1), deadline);
+    await this.#deliver(records.slice(records.length >> 1), deadline);
   }
 
   async #write(records: WireRecord[], limits: Limits, precondition?: Precondition): Promise<Appended> {
@@ -187,13 +196,18 @@ export class PartitionWriter {
     const idempotent = acks === AckLevel.QUORUM;
     let mayBeWritten = false;
     let overload: Overload | undefined;
-    return cluster.retry(limits, async () => {
+    let leader = cluster.leader(this.#target);
+    const subject = nameOf(this.#target);
+    const attempts = cluster.progress.expect(subject, () => !this.#batches.idle);
+    const onRouted = (broker: string) => (attempts.broker = broker);
+    const attempt = async () => {
       if (overload) await this.#awaitRetryBudget(overload, limits);
       if (this.#transaction) this.#transaction.throwIfFailed();
       else if (idempotent) await this.#prepareSequence(records.length, limits.signal);
-      const leader = cluster.leader(this.#target);
+      leader = cluster.leader(this.#target);
       try {
-        const appended = await this.#send(records, limits, precondition);
+        const appended = await this.#send(records, limits, onRouted, precondition);
+        cluster.progress.succeeded(subject);
         cluster.retryBudget(leader).served(overload !== undefined);
         return appended;
       } catch (thrown) {
@@ -217,7 +231,20 @@ export class PartitionWriter {
         }
         throw error;
       }
-    });
+    };
+    const onFailure = (error: unknown) => {
+      attempts.error = amend(error);
+      // Only a working leader reports a mismatch.
+      if (hasReason(error, 'END_OFFSET_MISMATCH')) {
+        cluster.progress.succeeded(subject);
+      }
+      throw error;
+    };
+    return cluster.retry(
+      limits,
+      () => attempt().catch(onFailure),
+      () => cluster.hasLeft(this.#target, leader),
+    );
   }
 
   /** A new leader is tried at once. */
@@ -242,7 +269,12 @@ export class PartitionWriter {
     this.#sequence = 0;
   }
 
-  async #send(records: WireRecord[], limits: Limits, precondition?: Precondition): Promise<Appended> {
+  async #send(
+    records: WireRecord[],
+    limits: Limits,
+    onRouted: (endpoint: string) => void,
+    precondition?: Precondition,
+  ): Promise<Appended> {
     const { deadline } = limits;
     const { cluster, acks, requests } = this.#context;
     const target = this.#target;
@@ -265,7 +297,10 @@ export class PartitionWriter {
       };
       // The broker times out first, because its error says more than an expired call.
       const timeoutMs = Math.max(1, Math.floor(0.9 * Math.min(cluster.requestTimeoutMs, deadline - now())));
-      const options = { endpoint: cluster.leader(target), ...limits };
+      const endpoint = cluster.leader(target);
+      // Without idempotence, an abandoned write could not be repeated.
+      const superseded = () => cluster.hasLeft(target, endpoint) && acks === AckLevel.QUORUM;
+      const options = { endpoint, superseded, onRouted, ...limits };
       const transactionalId = this.#transaction?.producer.transactionalId;
       const { results } = await cluster
         .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs, transactionalId }, options)

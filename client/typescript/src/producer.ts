@@ -262,7 +262,14 @@ export class Producer implements AsyncDisposable {
   ): Promise<PartitionOffset[]> {
     const transactions = this.#transactional('writeTransaction');
     transactions.checkUninitialized('writeTransaction');
-    return writeTransaction(this.#cluster, transactions.id, sequence, records, offsets, this.#cluster.limits(options));
+    return writeTransaction(
+      this.#cluster,
+      transactions.coordinator,
+      sequence,
+      records,
+      offsets,
+      this.#cluster.limits(options),
+    );
   }
 
   /**

@@ -6,6 +6,7 @@ import { AcknowledgeType, QueueService, type QueueStart } from './gen/balsa/v1/q
 import { checkType, checkTypes, integer, oneOf } from './options.js';
 import { fromWire } from './records.js';
 import { now } from './sync.js';
+import type { CallOptions } from './transport.js';
 import { fromPartitionError } from './wire-errors.js';
 
 const MAX_REASON_BYTES = 1024;
@@ -13,6 +14,13 @@ const MAX_ACKNOWLEDGEMENTS = 10_000;
 /** Half of the broker's limit, which leaves room for the framing and the other fields. */
 const MAX_ACKNOWLEDGE_BYTES = 512 << 10;
 const METADATA_MAX_AGE_MS = 30_000;
+const MAX_RECEIVE_BYTES = 1 << 20;
+/** With shorter locks, a response gets only a part of the transfer window. */
+const FULL_WINDOW_LOCK_MS = 8_000;
+/** A broker that delivers records may still lack the leaders of some partitions, so the next one gets a turn. */
+const TURN_MS = 5_000;
+/** Longer than any backoff between two receives. */
+const IDLE_MS = 2_000;
 const TYPES = {
   accept: AcknowledgeType.ACCEPT,
   release: AcknowledgeType.RELEASE,
@@ -45,13 +53,16 @@ interface Queue {
   readonly start: QueueStart;
 }
 
-/** Sends each request of a queue once, to any broker. */
+/** Sends each request of a queue once. Stays with a broker for a while if it delivers records. */
 export class QueueCalls {
   /** The group's lock duration as last reported. */
   #lockMs = 30_000;
   readonly #cluster: Cluster;
   readonly #queue: Queue;
   #refreshedAt = now();
+  #turn: { readonly endpoint: string; readonly until: number } | undefined;
+  #receives = 0;
+  #receivedAt = 0;
 
   constructor(cluster: Cluster, queue: Queue) {
     this.#cluster = cluster;
@@ -70,10 +81,35 @@ export class QueueCalls {
       // Discovers new brokers. The request below reports any lasting failure.
       this.#cluster.metadata([topic], {}).catch(() => {});
     }
-    const sentAt = now();
+    const { progress } = this.#cluster;
+    const subject = `queue ${this.#queue.group} on ${topic}`;
+    const attempts = progress.expect(subject, () => this.#receives > 0 || now() - this.#receivedAt < IDLE_MS);
+    if (this.#turn && now() >= this.#turn.until) this.#turn = undefined;
+    let [endpoint, sentAt] = ['', now()];
+    const options: CallOptions = {
+      endpoint: this.#turn?.endpoint,
+      waitMs,
+      signal,
+      maxBytes: (windowBytes) =>
+        Math.min(Math.ceil(windowBytes * Math.min(1, this.#lockMs / FULL_WINDOW_LOCK_MS)), MAX_RECEIVE_BYTES),
+      onRouted: (broker) => {
+        attempts.broker = endpoint = broker;
+        sentAt = now();
+      },
+    };
+    this.#receives++;
     const { deliveries, lockMs, waitedMs } = await this.#cluster
-      .call(QueueService.method.receive, { ...this.#queue, maxRecords, waitMs, concurrent }, { waitMs, signal })
-      .catch((error: unknown) => Promise.reject(error instanceof BalsaError ? classify(error) : error));
+      .call(QueueService.method.receive, { ...this.#queue, maxRecords, waitMs, concurrent }, options)
+      .catch((error: unknown) => {
+        throw error instanceof BalsaError ? (attempts.error = this.#failed(error)) : error;
+      })
+      .finally(() => {
+        this.#receives--;
+        this.#receivedAt = now();
+      });
+    progress.succeeded(subject);
+    if (deliveries.length === 0) this.#turn = undefined;
+    else if (this.#turn?.endpoint !== endpoint) this.#turn = { endpoint, until: now() + TURN_MS };
     this.#lockMs = lockMs || this.#lockMs;
     return deliveries.map(({ receipt, partition, record, deliveryCount, runAlone }) => ({
       delivery: { record: fromWire({ topic, partition }, record!), deliveryCount, receipt, lockMs },
@@ -92,19 +128,28 @@ export class QueueCalls {
         const deadline = now() + Math.max(1_000, this.#lockMs / 6);
         const request = { group: this.#queue.group, acknowledgements };
         const { results, lockMs } = await this.#cluster.call(QueueService.method.acknowledge, request, {
+          endpoint: this.#turn?.endpoint,
           deadline,
           signal,
         });
         if (lockMs > 0) locks.push(lockMs);
         this.#lockMs = lockMs || this.#lockMs;
-        for (const { error } of results) errors.push(error && classify(fromPartitionError(error)));
+        for (const { error } of results) errors.push(error && this.#failed(fromPartitionError(error)));
       }
     } catch (error) {
       if (!(error instanceof BalsaError) || hasReason(error, 'CLOSED', 'CANCELLED')) throw error;
-      const failure = classify(error);
+      const failure = this.#failed(error);
       while (errors.length < actions.length) errors.push(failure);
     }
     return { errors, lockMs: locks.length > 0 ? Math.min(...locks) : 0 };
+  }
+
+  /** An earlier attempt may have taken effect. After `INTERNAL`, as from a failed disk, another broker takes over. */
+  #failed(error: BalsaError): BalsaError {
+    const retriable = error.retriable || error.reason === 'INTERNAL';
+    if (retriable) this.#turn = undefined;
+    this.#cluster.observeFailure(error);
+    return amend(error, { definitelyNotWritten: false, retriable });
   }
 }
 
@@ -121,11 +166,6 @@ function* divide<T extends { receipt: string; reason: string }>(messages: readon
     partBytes += bytes;
   }
   yield part;
-}
-
-/** An earlier attempt may have taken effect. After `INTERNAL`, as from a failed disk, another broker takes over. */
-function classify(error: BalsaError): BalsaError {
-  return amend(error, { definitelyNotWritten: false, retriable: error.retriable || error.reason === 'INTERNAL' });
 }
 
 export function checkAcknowledgement(acknowledgement: Acknowledgement): void {

@@ -102,7 +102,6 @@ export class QueueWorker {
         failures = 0;
       } catch (error) {
         if (!(error instanceof BalsaError && error.retriable)) this.#fail(error);
-        else if (failures % 60 === 0) this.#cluster.warn(error);
         await pause(Math.min(++failures * TICK_MS, 1_000), signal);
       }
       this.#records.requesting = false;

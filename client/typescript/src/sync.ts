@@ -6,6 +6,18 @@ export function now(): number {
   return performance.now();
 }
 
+const MAX_CLOCK_STEP_MS = 250;
+
+/** Returns a clock that omits the pauses of this process. Read it several times per second while measuring. */
+export function clockWithoutPauses(): () => number {
+  let [time, readAt] = [0, now()];
+  return () => {
+    const previous = readAt;
+    readAt = now();
+    return (time += Math.min(readAt - previous, MAX_CLOCK_STEP_MS));
+  };
+}
+
 /** When an operation gives up. */
 export interface Limits {
   readonly deadline: number;

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { signalOf, untilCancelled, type Cancellable } from './cancellation.js';
 import type { Cluster } from './cluster.js';
+import { Coordinator } from './coordinator.js';
 import { amend, BalsaError, hasReason } from './errors.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { TransactionOutcome, TransactionService } from './gen/balsa/v1/transaction_pb.js';
@@ -31,7 +32,7 @@ export interface TransactionScope extends AsyncDisposable {
 
 /** The transactions of one producer. See transaction.proto for the protocol. */
 export class Transactions {
-  readonly id: string;
+  readonly coordinator: Coordinator;
   readonly #cluster: Cluster;
   readonly #timeoutMs: number;
   readonly #drainRecords: (signal?: AbortSignal) => Promise<void>;
@@ -42,11 +43,13 @@ export class Transactions {
   #state: State = 'new';
   #current: Transaction;
   #commitSequence = 0n;
+  /** Of the group whose offsets were sent last. */
+  #group: Coordinator | undefined;
 
   /** `drainRecords` waits until all records of the producer have completed. */
   constructor(cluster: Cluster, id: string, timeoutMs: number, drainRecords: (signal?: AbortSignal) => Promise<void>) {
     this.#cluster = cluster;
-    this.id = id;
+    this.coordinator = new Coordinator(cluster, 'transactionalId', id);
     this.#timeoutMs = timeoutMs;
     this.#drainRecords = drainRecords;
     this.#current = new Transaction(id, { producerId: -1n, producerEpoch: -1 });
@@ -62,9 +65,9 @@ export class Transactions {
     const limits = this.#cluster.limits(options);
     this.checkUninitialized('initTransactions');
     this.#state = 'busy';
-    const request = { transactionalId: this.id, transactionTimeoutMs: this.#timeoutMs, instanceId: this.#instanceId };
+    const request = { transactionTimeoutMs: this.#timeoutMs, instanceId: this.#instanceId };
     try {
-      this.#advance(await this.#cluster.request(TransactionService.method.initTransactions, request, limits));
+      this.#advance(await this.coordinator.request(TransactionService.method.initTransactions, request, limits));
     } catch (error) {
       this.#state = 'new';
       throw amend(error, { fatal: !isInterruption(error) });
@@ -104,8 +107,9 @@ export class Transactions {
         commitSequence: ++this.#commitSequence,
       };
       return this.#offsetCommits.runUnlessCancelled(limits.signal, async () => {
-        if (request.offsets.length > 0)
-          await this.#cluster.request(OffsetService.method.commitOffsets, request, limits);
+        if (request.offsets.length === 0) return;
+        if (this.#group?.name !== request.group) this.#group = new Coordinator(this.#cluster, 'group', request.group);
+        await this.#group.request(OffsetService.method.commitOffsets, request, limits);
       });
     });
   }
@@ -158,7 +162,7 @@ export class Transactions {
         if (outcome === TransactionOutcome.COMMIT) this.#current.throwIfFailed();
         const request = { transaction: this.#current.producer, outcome };
         const limits = this.#cluster.limits({ signal });
-        this.#advance(await this.#cluster.request(TransactionService.method.endTransaction, request, limits));
+        this.#advance(await this.coordinator.request(TransactionService.method.endTransaction, request, limits));
       } catch (error) {
         throw onFailure(amend(error));
       }
@@ -166,7 +170,7 @@ export class Transactions {
   }
 
   #advance(next: { producerId: bigint; producerEpoch: number }): void {
-    this.#current = new Transaction(this.id, next);
+    this.#current = new Transaction(this.coordinator.name, next);
     this.#state = 'ready';
   }
 

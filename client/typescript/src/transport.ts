@@ -1,28 +1,27 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { Client, connectivityState, credentials, Metadata, type ClientUnaryCall } from '@grpc/grpc-js';
-import { cancelled, onAbort, throwIfCancelled, untilCancelled } from './cancellation.js';
-import { BalsaError, closedError } from './errors.js';
-import { DEFAULT_CLIENT_ID, MAX_INT32, type ClientOptions } from './options.js';
+import { credentials, Metadata } from '@grpc/grpc-js';
+import { BrokerLink, type LinkContext } from './broker-link.js';
+import { throwIfCancelled, untilCancelled } from './cancellation.js';
+import { Channel } from './channel.js';
+import { probeRequest, type Direction } from './connection.js';
+import { amend, BalsaError, closedError, hasReason } from './errors.js';
+import { DEFAULT_CLIENT_ID, type ClientOptions } from './options.js';
 import { Credentials } from './security.js';
-import { Condition, now } from './sync.js';
-import { fromStatus } from './wire-errors.js';
+import { clockWithoutPauses, Condition, now } from './sync.js';
 
-const CHANNEL_OPTIONS = {
-  'grpc.keepalive_time_ms': 20_000,
-  'grpc.keepalive_timeout_ms': 10_000,
-  'grpc.keepalive_permit_without_calls': 1,
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 1_000,
-  'grpc.max_receive_message_length': 128 << 20,
-  'grpc.enable_retries': 0,
-  'grpc.service_config_disable_resolution': 1,
-  // Brokers limit calls and memory per connection, so clients do not share one.
-  'grpc.use_local_subchannel_pool': 1,
+/** The methods that carry records, and so use the data connection. */
+const DIRECTIONS: Readonly<Record<string, Direction>> = {
+  Produce: 'upload',
+  WriteTransaction: 'upload',
+  Fetch: 'download',
+  Receive: 'download',
 };
 const CONNECT_POLL_MS = 10;
-/** How long other brokers take the requests of one that timed out but is still connected. */
-const AVOID_MS = 10_000;
+/** How long a request waits for a new connection before it goes to a suspect broker. */
+const CONNECT_GRACE_MS = 250;
+/** How long a single address may lead to no leader before the client connects anew. */
+const LEADERLESS_MS = 2_000;
 /** Headers are limited, and brokers ignore the rest. */
 const MAX_CLIENT_ID_CHARS = 256;
 
@@ -35,6 +34,14 @@ export interface CallOptions {
   waitMs?: number;
   deadline?: number;
   signal?: AbortSignal;
+  /** For a request that is unsafe to repeat: probes the connection first, and applies no request timeout. */
+  once?: boolean;
+  /** Sets the request's `maxBytes`, given the bytes that the link carries in about a second. */
+  maxBytes?: (windowBytes: number) => number;
+  /** Polled while the call is overdue. True abandons it with `NOT_LEADER` and an unknown outcome. */
+  superseded?: () => boolean;
+  /** Receives the address of the broker that gets the request. */
+  onRouted?: (endpoint: string) => void;
 }
 
 /** Owns the connections, and sends each request once, to a connected broker. */
@@ -44,13 +51,21 @@ export class Transport {
   readonly #singleAddress: boolean;
   readonly #credentials: Credentials | undefined;
   readonly #requestTimeoutMs: number;
-  readonly #clients = new Map<string, Client>();
-  readonly #avoidUntil = new Map<string, number>();
-  readonly #calls = new Set<ClientUnaryCall>();
+  readonly #links = new Map<string, BrokerLink>();
+  /** Replaced links whose calls have yet to end. */
+  readonly #retired = new Set<BrokerLink>();
+  readonly #linkContext: LinkContext = {
+    open: (endpoint) => new Channel(endpoint, this.#credentials?.forChannel() ?? credentials.createInsecure()),
+    clock: clockWithoutPauses(),
+    anotherResponds: (endpoint, since) =>
+      this.#endpoints.some((other) => other !== endpoint && this.#link(other).responds(since)),
+  };
+  /** By method, the last broker that was chosen in turn. */
+  readonly #turns = new Map<string, string>();
+  readonly #firstTurn = Math.random();
   readonly #closing = new Condition();
   #endpoints: readonly string[];
-  #retired: Client[] = [];
-  #rotation = 0;
+  #leaderless = { since: -Infinity, lastAt: -Infinity };
   #closed = false;
 
   constructor(options: ClientOptions, requestTimeoutMs: number, warn: (warning: BalsaError) => void) {
@@ -67,56 +82,75 @@ export class Transport {
   }
 
   setBrokers(endpoints: readonly string[]): void {
-    if (!this.#singleAddress) this.#endpoints = [...new Set([...this.#bootstrap, ...endpoints])];
+    if (this.#singleAddress || this.#closed) return;
+    const former = this.#endpoints;
+    this.#endpoints = [...new Set([...this.#bootstrap, ...endpoints])];
+    for (const endpoint of former) if (!this.#endpoints.includes(endpoint)) this.#retire(this.#link(endpoint));
   }
 
-  /** Returns whether a request would reach this broker without being forwarded, and otherwise starts to connect. */
+  /** Returns whether a fetch would reach this broker without being forwarded, and otherwise starts to connect. */
   reaches(endpoint: string): boolean {
-    if (!endpoint || this.#singleAddress || this.#closed || (this.#avoidUntil.get(endpoint) ?? 0) > now()) return false;
-    return this.#client(endpoint).getChannel().getConnectivityState(true) === connectivityState.READY;
+    if (!endpoint || this.#singleAddress || this.#closed) return false;
+    const link = this.#link(endpoint);
+    return !link.hasTimedOut && link.state('download') === 'ready';
+  }
+
+  /** Returns the transfer window of the broker that is likely to get a write for this leader. */
+  uploadBytes(leader: string): number {
+    const link = this.#closed ? undefined : this.#links.get(leader);
+    const isDirect = link && !link.hasTimedOut && link.state('upload') === 'ready';
+    return (isDirect ? link : this.#link(this.#turns.get('Produce') ?? this.#endpoints[0]!)).windows.upload.bytes;
+  }
+
+  /** Notes that a broker has reached no leader. Behind a load balancer, only a new connection leads to another. */
+  foundNoLeader(): void {
+    if (!this.#singleAddress || this.#closed) return;
+    const { since, lastAt } = this.#leaderless;
+    const continues = now() - lastAt < 2 * LEADERLESS_MS;
+    const isDue = continues && now() - since >= LEADERLESS_MS;
+    this.#leaderless = { since: continues && !isDue ? since : now(), lastAt: now() };
+    if (isDue) this.#reconnect();
   }
 
   async call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    { endpoint: preferred, direct, waitMs = 0, deadline = Infinity, signal }: CallOptions,
+    options: CallOptions,
   ): Promise<MessageShape<O>> {
+    const { endpoint: preferred, waitMs = 0, deadline = Infinity, signal, maxBytes, superseded } = options;
     this.#checkOpen(signal);
-    const body = toBinary(method.input, create(method.input, request));
+    const encode = (fields?: object) => toBinary(method.input, create(method.input, { ...request, ...fields }));
+    // An invalid argument fails without a connection.
+    const body = maxBytes ? undefined : encode();
     const connectBy = Math.min(deadline, now() + this.#requestTimeoutMs);
     const metadata = this.#credentials
       ? await this.#authenticate(this.#credentials, connectBy, signal)
       : new Metadata();
     metadata.set('balsa-client-id-bin', this.#clientId);
-    const [endpoint, client] = await this.#connect(preferred, connectBy, signal);
+    const link = await this.#connect(method.name, preferred, connectBy, signal);
+    if (options.direct && link.endpoint !== preferred) {
+      throw new BalsaError('NETWORK', `The connection to ${preferred} was lost`);
+    }
+    options.onRouted?.(link.endpoint);
+    if (options.once) await this.#probe(link, deadline, signal);
     this.#checkOpen(signal);
-    if (direct && endpoint !== preferred) throw new BalsaError('NETWORK', `The connection to ${preferred} was lost`);
-    const timeoutMs = Math.min(deadline - now(), this.#requestTimeoutMs + waitMs, MAX_INT32);
-    return new Promise((resolve, reject) => {
-      const call = client.makeUnaryRequest(
-        `/${method.parent.typeName}/${method.name}`,
-        (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
-        (bytes) => fromBinary(method.output, bytes),
-        body,
-        metadata,
-        { deadline: Date.now() + Math.ceil(timeoutMs) },
-        (error, response) => {
-          this.#calls.delete(call);
-          stopListening();
-          if (!error) return resolve(response!);
-          if (signal?.aborted) return reject(cancelled(signal, false));
-          if (this.#closed) {
-            const message = 'The client was closed with a request in flight';
-            return reject(new BalsaError('CLOSED', message, { definitelyNotWritten: false }));
-          }
-          const failure = fromStatus(error, endpoint);
-          if (failure.reason === 'TIMEOUT') this.#avoidUntil.set(endpoint, now() + AVOID_MS);
-          reject(failure);
-        },
-      );
-      this.#calls.add(call);
-      const stopListening = onAbort(signal, () => call.cancel());
+    const response = await link.call({
+      path: `/${method.parent.typeName}/${method.name}`,
+      body: body ?? encode({ maxBytes: maxBytes!(link.downloadBytes) }),
+      direction: DIRECTIONS[method.name],
+      timeoutMs: options.once ? Infinity : this.#requestTimeoutMs,
+      metadata,
+      waitMs,
+      deadline,
+      signal,
+      superseded,
     });
+    try {
+      return fromBinary(method.output, response);
+    } catch (cause) {
+      const message = `The response of ${link.endpoint} is malformed: ${cause}`;
+      throw new BalsaError('NETWORK', message, { definitelyNotWritten: false, cause });
+    }
   }
 
   /** Waits, but rejects as soon as the client is closed or the signal aborts. */
@@ -129,18 +163,37 @@ export class Transport {
   close(): void {
     this.#closed = true;
     this.#closing.notifyAll();
-    for (const call of this.#calls) call.cancel();
-    for (const client of [...this.#clients.values(), ...this.#retired]) client.close();
+    for (const link of [...this.#links.values(), ...this.#retired]) link.close();
+  }
+
+  async #probe(link: BrokerLink, deadline: number, signal?: AbortSignal): Promise<void> {
+    this.#checkOpen(signal);
+    try {
+      await link.call({ ...probeRequest(deadline), waitMs: 0, timeoutMs: this.#requestTimeoutMs, signal });
+    } catch (thrown) {
+      // A proxy that rejects health checks has responded too.
+      const error = amend(thrown, { definitelyNotWritten: true });
+      if (error.retriable && hasReason(error, 'NETWORK', 'TIMEOUT')) throw error;
+    }
+  }
+
+  /** Requests in flight finish on their connections. */
+  #reconnect(): void {
+    for (const link of [...this.#links.values()]) {
+      this.#retire(link);
+      this.#links.set(link.endpoint, new BrokerLink(link.endpoint, this.#linkContext, link.windows));
+    }
+  }
+
+  #retire(link: BrokerLink): void {
+    this.#links.delete(link.endpoint);
+    this.#retired.add(link);
+    link.retire(() => this.#retired.delete(link));
   }
 
   /** Switches to changed certificates, and returns the headers of a request. */
   async #authenticate(credentials: Credentials, deadline: number, signal?: AbortSignal): Promise<Metadata> {
-    if (credentials.reload()) {
-      // Requests in flight finish on their connections, which stay open until the next change.
-      for (const client of this.#retired) client.close();
-      this.#retired = [...this.#clients.values()];
-      this.#clients.clear();
-    }
+    if (credentials.reload()) this.#reconnect();
     let timer: NodeJS.Timeout | undefined;
     const expired = new Promise<never>((_, reject) => {
       const fail = () => reject(new BalsaError('TIMEOUT', 'The token function did not return in time'));
@@ -149,22 +202,30 @@ export class Transport {
     return untilCancelled(Promise.race([credentials.metadata(), expired]), signal).finally(() => clearTimeout(timer));
   }
 
-  /** Only an established connection gets a request. A failure to connect is therefore a definite outcome. */
-  async #connect(preferred: string | undefined, deadline: number, signal?: AbortSignal): Promise<[string, Client]> {
-    // Brokers take turns, so that one with stale metadata or without a quorum cannot fail every retry.
-    const first = this.#rotation++ % this.#endpoints.length;
-    for (;;) {
+  /** Returns a broker whose connection for the method is established. */
+  async #connect(
+    method: string,
+    preferred: string | undefined,
+    deadline: number,
+    signal?: AbortSignal,
+  ): Promise<BrokerLink> {
+    const state = (link: BrokerLink) => link.state(DIRECTIONS[method]);
+    const mayPrefer = preferred && (!this.#singleAddress || this.#bootstrap.includes(preferred));
+    for (const graceEndsAt = Math.min(deadline, now() + CONNECT_GRACE_MS); ; ) {
       this.#checkOpen(signal);
-      const candidates = [...this.#endpoints.slice(first), ...this.#endpoints.slice(0, first)];
-      if (preferred && !this.#singleAddress) candidates.unshift(preferred);
-      const state = (endpoint: string) => this.#client(endpoint).getChannel().getConnectivityState(true);
-      const ready = (endpoint: string) => state(endpoint) === connectivityState.READY;
-      const endpoint =
-        candidates.find((candidate) => (this.#avoidUntil.get(candidate) ?? 0) <= now() && ready(candidate)) ??
-        candidates.find(ready);
-      if (endpoint !== undefined) return [endpoint, this.#client(endpoint)];
-      const failed = candidates.filter((candidate) => state(candidate) === connectivityState.TRANSIENT_FAILURE);
-      const rejection = failed.map((candidate) => this.#credentials?.handshakeFailure(candidate)).find(Boolean);
+      const first = mayPrefer ? this.#link(preferred) : undefined;
+      if (first && !first.hasTimedOut && state(first) === 'ready') return first;
+      const candidates = this.#inTurn(method);
+      let link = candidates.find((candidate) => !candidate.isSuspect && state(candidate) === 'ready');
+      if (!link && (now() >= graceEndsAt || !candidates.some((candidate) => state(candidate) === 'connecting'))) {
+        link = candidates.find((candidate) => state(candidate) === 'ready');
+      }
+      if (link) {
+        this.#turns.set(method, link.endpoint);
+        return link;
+      }
+      const failed = candidates.filter((candidate) => state(candidate) === 'failed');
+      const rejection = failed.map(({ endpoint }) => this.#credentials?.handshakeFailure(endpoint)).find(Boolean);
       if (rejection && (failed.length === candidates.length || now() >= deadline)) throw rejection;
       if (now() >= deadline) {
         const message = `No broker is reachable at ${this.#endpoints.join(', ')}. Check bootstrapServers and the brokers.`;
@@ -174,13 +235,17 @@ export class Transport {
     }
   }
 
-  #client(endpoint: string): Client {
-    let client = this.#clients.get(endpoint);
-    if (!client) {
-      client = new Client(endpoint, this.#credentials?.forChannel() ?? credentials.createInsecure(), CHANNEL_OPTIONS);
-      this.#clients.set(endpoint, client);
-    }
-    return client;
+  /** Brokers take turns, so that one with stale metadata or without a quorum cannot fail every retry. */
+  #inTurn(method: string): BrokerLink[] {
+    const [all, last] = [this.#endpoints, this.#turns.get(method)];
+    const next = last ? all.indexOf(last) + 1 : Math.floor(this.#firstTurn * all.length);
+    return [...all.slice(next), ...all.slice(0, next)].map((endpoint) => this.#link(endpoint));
+  }
+
+  #link(endpoint: string): BrokerLink {
+    let link = this.#links.get(endpoint);
+    if (!link) this.#links.set(endpoint, (link = new BrokerLink(endpoint, this.#linkContext)));
+    return link;
   }
 
   #checkOpen(signal?: AbortSignal): void {

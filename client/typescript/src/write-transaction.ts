@@ -1,4 +1,5 @@
 import type { Cluster } from './cluster.js';
+import type { Coordinator } from './coordinator.js';
 import { BalsaError } from './errors.js';
 import type { Record as WireRecord } from './gen/balsa/v1/common_pb.js';
 import { TransactionService } from './gen/balsa/v1/transaction_pb.js';
@@ -10,7 +11,7 @@ import type { Limits } from './sync.js';
 /** Implements `Producer.writeTransaction`. The same arguments must yield the same request, so that retries match. */
 export async function writeTransaction(
   cluster: Cluster,
-  transactionalId: string,
+  coordinator: Coordinator,
   sequence: bigint,
   sources: readonly ProducerRecord[],
   offsets: GroupOffsets | undefined,
@@ -40,7 +41,6 @@ export async function writeTransaction(
     places.push({ write, delta: BigInt(write.batch.push(record) - 1) });
   }
   const request = {
-    transactionalId,
     sequence,
     writes: [...writes.values()].map(({ target, batch }) => ({
       target,
@@ -50,7 +50,7 @@ export async function writeTransaction(
     // The broker times out first, and so aborts an attempt that it cannot finish.
     timeoutMs: Math.ceil(0.9 * cluster.requestTimeoutMs),
   };
-  const response = await cluster.request(TransactionService.method.writeTransaction, request, limits);
+  const response = await coordinator.request(TransactionService.method.writeTransaction, request, limits);
   return places.map(({ write, delta }) => ({
     ...write.target,
     offset: response.writes[write.index]!.baseOffset + delta,

@@ -43,3 +43,13 @@ test('hung handlers pause the worker for one lock duration each', () => {
   confirm(records, 60_000);
   assert.equal(records.demand, 2);
 });
+
+test('the prefetch covers two round trips, and at most 500 ms of work', () => {
+  const prefetch = (roundTripMs: number, handlerMs: number) => {
+    const records = new HeldRecords(1, 60_000);
+    add(records, 'first', 0, { lockedAt: -roundTripMs });
+    records.finish(records.start(0)!, { type: 'accept' }, 0, handlerMs);
+    return records.demand - 1;
+  };
+  assert.deepEqual([prefetch(1, 0), prefetch(80, 0), prefetch(80, 10), prefetch(900, 10)], [32, 1_000, 21, 50]);
+});

@@ -1,0 +1,236 @@
+import { Metadata } from '@grpc/grpc-js';
+import { cancelled, onAbort } from './cancellation.js';
+import type { Channel, ChannelState, WireRequest } from './channel.js';
+import { amend, BalsaError } from './errors.js';
+import { now } from './sync.js';
+import type { TransferWindow } from './transfer-window.js';
+
+export const OVERDUE_MS = 500;
+const MAX_PATIENCE = 32;
+const ALLOWANCE_MS_PER_WINDOW = 4_000;
+/** Fewer bytes between two checks may be only pings and the responses to probes. */
+const MIN_FLOW_BYTES = 256;
+
+export type Direction = 'upload' | 'download';
+export type Windows = Readonly<Record<Direction, TransferWindow>>;
+
+export interface Request extends WireRequest {
+  /** Which way the call carries records, if any. */
+  readonly direction?: Direction;
+  /** How long the broker may hold the request. */
+  readonly waitMs: number;
+  /** How much longer the call may make no progress. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  /** Polled while the call is overdue. True abandons it. */
+  readonly superseded?: () => boolean;
+}
+
+interface Call {
+  readonly request: Request;
+  readonly settle: (outcome: Uint8Array | BalsaError) => void;
+  overdueAt: number;
+  timeoutAt: number;
+  /** Whether the response has begun to arrive. */
+  receiving?: true;
+  /** Set once the request is sent. */
+  cancel?: () => void;
+}
+
+export function probeRequest(deadline = Infinity): WireRequest {
+  return { path: '/grpc.health.v1.Health/Check', body: new Uint8Array(), metadata: new Metadata(), deadline };
+}
+
+/**
+ * The calls on one connection to a broker: admits uploads by the transfer window, and ends calls that make no progress.
+ * Times are on the given clock, except deadlines. The owner calls `check` periodically while it is `busy`.
+ */
+export class Connection {
+  heardAt = -Infinity;
+  /** The probe since which nothing has arrived, and how long it may wait behind transfers. */
+  unanswered: { readonly since: number; readonly allowanceMs: number; brokerHeardAt?: number } | undefined;
+  /** When the last probe that got a response was sent. */
+  answeredProbeAt = -Infinity;
+  /** The factor for the times after which the connection is given up. */
+  patience = 1;
+  hasOverdueCall = false;
+  readonly #endpoint: string;
+  readonly #open: () => Channel;
+  readonly #clock: () => number;
+  readonly #windows: Windows;
+  readonly #calls = new Set<Call>();
+  readonly #unsent = new Set<Call>();
+  #channel: Channel | undefined;
+  #cancelProbe: (() => void) | undefined;
+  #uploadingBytes = 0;
+  #uploadTimeoutMs = 0;
+
+  constructor(endpoint: string, open: () => Channel, clock: () => number, windows: Windows) {
+    this.#endpoint = endpoint;
+    this.#open = open;
+    this.#clock = clock;
+    this.#windows = windows;
+  }
+
+  get isOpen(): boolean {
+    return this.#channel !== undefined;
+  }
+
+  get hasCalls(): boolean {
+    return this.#calls.size > 0;
+  }
+
+  get busy(): boolean {
+    return this.hasCalls || this.unanswered !== undefined;
+  }
+
+  /** How many responses are arriving. */
+  get receiving(): number {
+    return [...this.#calls].filter((call) => call.receiving).length;
+  }
+
+  /** Also starts to connect. */
+  state(): ChannelState {
+    const state = (this.#channel ??= this.#open()).state();
+    if (state === 'stuck') this.close(new BalsaError('NETWORK', `Cannot connect to ${this.#endpoint}`), true);
+    return state;
+  }
+
+  call(request: Request): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      let stopListening = () => {};
+      const settle: Call['settle'] = (outcome) => {
+        stopListening();
+        if (outcome instanceof BalsaError) reject(outcome);
+        else resolve(outcome);
+      };
+      const call: Call = { request, settle, overdueAt: Infinity, timeoutAt: Infinity };
+      this.#calls.add(call);
+      this.#unsent.add(call);
+      stopListening = onAbort(request.signal, (signal) => this.#abandon(call, cancelled(signal, !call.cancel)));
+      this.#admit();
+    });
+  }
+
+  check(): void {
+    const time = this.#clock();
+    const bytes = this.#channel?.takeBytesRead() ?? 0;
+    if (bytes > 0) [this.heardAt, this.unanswered] = [time, undefined];
+    let isFlowing = false;
+    this.hasOverdueCall = false;
+    for (const call of this.#calls) {
+      const { timeoutMs, deadline, superseded } = call.request;
+      // A response may wait behind those of earlier calls.
+      isFlowing ||= call.receiving === true && bytes >= MIN_FLOW_BYTES;
+      if (isFlowing) {
+        call.overdueAt = Math.max(call.overdueAt, time + OVERDUE_MS);
+        call.timeoutAt = Math.max(call.timeoutAt, time + timeoutMs);
+      }
+      if (time >= call.timeoutAt) this.#onTimeout(call.request);
+      if (time >= call.timeoutAt || now() >= deadline) {
+        this.#abandon(call, new BalsaError('TIMEOUT', `The request to ${this.#endpoint} timed out`));
+      } else if (time >= call.overdueAt) {
+        this.hasOverdueCall = true;
+        if (!superseded?.()) continue;
+        this.#abandon(call, new BalsaError('NOT_LEADER', `The leader changed during a request to ${this.#endpoint}`));
+      }
+    }
+    this.#admit();
+    if (this.hasOverdueCall && time - this.heardAt >= OVERDUE_MS) this.probe();
+  }
+
+  /** Makes a live broker send something: a response, or the settings of a new connection. */
+  probe(): void {
+    if (this.unanswered || this.state() !== 'ready') return;
+    const [since, channel] = [this.#clock(), this.#channel!];
+    // On a congested link, TCP can pause one response for seconds while others flow.
+    const allowanceMs = this.#uploadAllowanceMs() + (this.receiving > 0 ? ALLOWANCE_MS_PER_WINDOW : 0);
+    this.unanswered = { since, allowanceMs };
+    const onEnd = (outcome: Uint8Array | BalsaError) => {
+      if (channel !== this.#channel) return;
+      this.#cancelProbe = this.unanswered = undefined;
+      if (!(outcome instanceof BalsaError && outcome.reason === 'NETWORK')) this.answeredProbeAt = since;
+    };
+    this.#cancelProbe ??= channel.send(probeRequest(), () => {}, onEnd);
+  }
+
+  /** Closes a connection that delivers nothing. It may have been only slow, so the next one gets more time. */
+  giveUp(message: string): void {
+    if (this.hasCalls) this.patience = Math.min(2 * this.patience, MAX_PATIENCE);
+    for (const direction of new Set([...this.#calls].map((call) => call.request.direction))) {
+      if (direction) this.#windows[direction].timedOut();
+    }
+    this.close(new BalsaError('NETWORK', message), true);
+  }
+
+  /** Fails all calls. The next use connects again. */
+  close(error: BalsaError, reset: boolean): void {
+    for (const call of this.#calls) this.#abandon(call, error);
+    this.#cancelProbe?.();
+    this.#channel?.close(reset);
+    this.#channel = this.#cancelProbe = this.unanswered = undefined;
+    this.hasOverdueCall = false;
+  }
+
+  #admit(): void {
+    for (const call of this.#unsent) {
+      if (this.#uploadingBytes >= this.#windows.upload.bytes) return;
+      this.#unsent.delete(call);
+      // Only an established connection gets a request. A failure to connect is therefore a definite outcome.
+      if (this.state() === 'ready') this.#send(call);
+      else this.#end(call, new BalsaError('NETWORK', `The connection to ${this.#endpoint} was lost`));
+    }
+  }
+
+  #send(call: Call): void {
+    const { direction, body, waitMs, timeoutMs } = call.request;
+    const { upload, download } = this.#windows;
+    const sentAt = this.#clock();
+    let measure: ReturnType<TransferWindow['begin']> | undefined;
+    call.overdueAt = sentAt + waitMs + OVERDUE_MS;
+    call.timeoutAt = sentAt + waitMs + timeoutMs;
+    if (direction === 'upload') {
+      this.#uploadingBytes += body.length;
+      measure = upload.begin(sentAt);
+      // The kernel hides the progress of an upload.
+      call.overdueAt += 1_000 * Math.min(1, this.#uploadingBytes / upload.bytes);
+      call.timeoutAt = sentAt + Math.max(timeoutMs, this.#uploadTimeoutMs, this.#uploadAllowanceMs());
+    }
+    const onHeaders = () => {
+      call.receiving = true;
+      if (direction === 'download') measure = download.begin(this.#clock());
+    };
+    call.cancel = this.#channel!.send(call.request, onHeaders, (outcome) => {
+      if (this.#end(call, outcome) && !(outcome instanceof BalsaError)) {
+        const time = this.#clock();
+        this.patience = 1;
+        if (direction === 'upload') this.#uploadTimeoutMs = 4 * (time - sentAt);
+        measure?.(direction === 'upload' ? body.length : outcome.length, time);
+      }
+      this.#admit();
+    });
+  }
+
+  #uploadAllowanceMs(): number {
+    return (ALLOWANCE_MS_PER_WINDOW * this.#uploadingBytes) / this.#windows.upload.bytes;
+  }
+
+  #onTimeout({ direction, timeoutMs }: Request): void {
+    if (direction) this.#windows[direction].timedOut();
+    if (direction !== 'upload') return;
+    this.#uploadTimeoutMs = Math.min(2 * Math.max(this.#uploadTimeoutMs, timeoutMs), MAX_PATIENCE * timeoutMs);
+  }
+
+  #abandon(call: Call, error: BalsaError): void {
+    if (this.#end(call, amend(error, { definitelyNotWritten: !call.cancel }))) call.cancel?.();
+  }
+
+  /** Returns false if the call had ended before. */
+  #end(call: Call, outcome: Uint8Array | BalsaError): boolean {
+    if (!this.#calls.delete(call)) return false;
+    this.#unsent.delete(call);
+    if (call.cancel && call.request.direction === 'upload') this.#uploadingBytes -= call.request.body.length;
+    call.settle(outcome);
+    return true;
+  }
+}
