@@ -60,6 +60,12 @@ export class BrokerLink {
     return (direction ? this.#data : this.#control).state();
   }
 
+  /** Returns whether the connection for such a call has been connecting for less than this time. */
+  isAboutToConnect(direction: Direction | undefined, ms: number): boolean {
+    const connection = direction ? this.#data : this.#control;
+    return connection.state() === 'connecting' && now() - connection.connectingSince! < ms;
+  }
+
   async call(request: Request): Promise<Uint8Array> {
     this.#watch();
     try {

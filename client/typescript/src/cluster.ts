@@ -273,5 +273,7 @@ function isLeaderless(error: BalsaError): boolean {
 }
 
 function newer(known: LeaderHint | undefined, hint: LeaderHint | undefined): LeaderHint | undefined {
+  // A leader without the client's listener has no address, and other brokers forward to it.
+  if (hint && hint.leaderId >= 0 && hint.leaderEpoch > (known?.leaderEpoch ?? 0)) return hint;
   return hint?.endpoint && hint.leaderEpoch >= (known?.leaderEpoch ?? 0) ? hint : known;
 }

@@ -3,13 +3,15 @@ import { cancelled, onAbort } from './cancellation.js';
 import type { Channel, ChannelState, WireRequest } from './channel.js';
 import { amend, BalsaError } from './errors.js';
 import { now } from './sync.js';
-import type { TransferWindow } from './transfer-window.js';
+import { INITIAL_BYTES, type TransferWindow } from './transfer-window.js';
 
 export const OVERDUE_MS = 500;
 const MAX_PATIENCE = 32;
 const ALLOWANCE_MS_PER_WINDOW = 4_000;
 /** Fewer bytes between two checks may be only pings and the responses to probes. */
 const MIN_FLOW_BYTES = 256;
+/** A fetch starts again, smaller, if its rate so far suggests that it will take too long. */
+const RESTART = { afterMs: 3_000, ifLongerThanMs: 12_000 };
 
 export type Direction = 'upload' | 'download';
 export type Windows = Readonly<Record<Direction, TransferWindow>>;
@@ -21,6 +23,8 @@ export interface Request extends WireRequest {
   readonly waitMs: number;
   /** How much longer the call may make no progress. */
   readonly timeoutMs: number;
+  /** The size limit of a response that can be discarded and requested again at no cost. */
+  readonly restartableBytes?: number;
   readonly signal?: AbortSignal;
   /** Polled while the call is overdue. True abandons it. */
   readonly superseded?: () => boolean;
@@ -31,8 +35,8 @@ interface Call {
   readonly settle: (outcome: Uint8Array | BalsaError) => void;
   overdueAt: number;
   timeoutAt: number;
-  /** Whether the response has begun to arrive. */
-  receiving?: true;
+  /** When the response began to arrive, and the bytes on the connection since. */
+  receiving?: { readonly since: number; bytes: number };
   /** Set once the request is sent. */
   cancel?: () => void;
 }
@@ -54,6 +58,8 @@ export class Connection {
   /** The factor for the times after which the connection is given up. */
   patience = 1;
   hasOverdueCall = false;
+  /** Since when, on the clock of deadlines, the connection is wanted but not established. */
+  connectingSince: number | undefined;
   readonly #endpoint: string;
   readonly #open: () => Channel;
   readonly #clock: () => number;
@@ -62,6 +68,7 @@ export class Connection {
   readonly #unsent = new Set<Call>();
   #channel: Channel | undefined;
   #cancelProbe: (() => void) | undefined;
+  #checkedAt = 0;
   #uploadingBytes = 0;
   #uploadTimeoutMs = 0;
 
@@ -92,6 +99,7 @@ export class Connection {
   /** Also starts to connect. */
   state(): ChannelState {
     const state = (this.#channel ??= this.#open()).state();
+    this.connectingSince = state === 'ready' ? undefined : (this.connectingSince ?? now());
     if (state === 'stuck') this.close(new BalsaError('NETWORK', `Cannot connect to ${this.#endpoint}`), true);
     return state;
   }
@@ -113,15 +121,19 @@ export class Connection {
   }
 
   check(): void {
-    const time = this.#clock();
+    const checkedAt = this.#checkedAt;
+    const time = (this.#checkedAt = this.#clock());
     const bytes = this.#channel?.takeBytesRead() ?? 0;
     if (bytes > 0) [this.heardAt, this.unanswered] = [time, undefined];
     let isFlowing = false;
     this.hasOverdueCall = false;
     for (const call of this.#calls) {
       const { timeoutMs, deadline, superseded } = call.request;
+      // The bytes until the first check include earlier responses.
+      if (call.receiving && call.receiving.since < checkedAt) call.receiving.bytes += bytes;
+      if (isOversized(call, time)) return this.giveUp(`The link to ${this.#endpoint} has become too slow for a fetch`);
       // A response may wait behind those of earlier calls.
-      isFlowing ||= call.receiving === true && bytes >= MIN_FLOW_BYTES;
+      isFlowing ||= call.receiving !== undefined && bytes >= MIN_FLOW_BYTES;
       if (isFlowing) {
         call.overdueAt = Math.max(call.overdueAt, time + OVERDUE_MS);
         call.timeoutAt = Math.max(call.timeoutAt, time + timeoutMs);
@@ -154,7 +166,7 @@ export class Connection {
     this.#cancelProbe ??= channel.send(probeRequest(), () => {}, onEnd);
   }
 
-  /** Closes a connection that delivers nothing. It may have been only slow, so the next one gets more time. */
+  /** Closes a connection that delivers too little. It may have been only slow, so the next one gets more time. */
   giveUp(message: string): void {
     if (this.hasCalls) this.patience = Math.min(2 * this.patience, MAX_PATIENCE);
     for (const direction of new Set([...this.#calls].map((call) => call.request.direction))) {
@@ -197,7 +209,7 @@ export class Connection {
       call.timeoutAt = sentAt + Math.max(timeoutMs, this.#uploadTimeoutMs, this.#uploadAllowanceMs());
     }
     const onHeaders = () => {
-      call.receiving = true;
+      call.receiving = { since: this.#clock(), bytes: 0 };
       if (direction === 'download') measure = download.begin(this.#clock());
     };
     call.cancel = this.#channel!.send(call.request, onHeaders, (outcome) => {
@@ -233,4 +245,10 @@ export class Connection {
     call.settle(outcome);
     return true;
   }
+}
+
+function isOversized({ receiving, request: { restartableBytes = 0 } }: Call, time: number): boolean {
+  if (!receiving || restartableBytes <= INITIAL_BYTES) return false;
+  const elapsedMs = time - receiving.since;
+  return elapsedMs >= RESTART.afterMs && (elapsedMs * restartableBytes) / receiving.bytes > RESTART.ifLongerThanMs;
 }

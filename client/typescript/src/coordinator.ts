@@ -42,7 +42,7 @@ export class Coordinator {
       return await this.#cluster.call(method, { ...request, [this.#kind]: this.name }, { ...options, ...routing });
     } catch (error) {
       const { metadata, retriable } = amend(error);
-      this.#learn(metadata.leader_endpoint, Number(metadata.leader_epoch));
+      if (metadata.leader_endpoint) this.#learn(metadata.leader_endpoint, Number(metadata.leader_epoch));
       if (retriable && endpoint === this.#endpoint) this.#stale = true;
       throw error;
     }
@@ -73,10 +73,11 @@ export class Coordinator {
     const { coordinator } = await (this.#kind === 'group'
       ? this.#cluster.call(GroupService.method.findCoordinator, { group: this.name }, options)
       : this.#cluster.call(findTransactionCoordinator, { transactionalId: this.name }, options));
-    if (coordinator) this.#learn(coordinator.endpoint, coordinator.leaderEpoch);
+    if (coordinator && coordinator.leaderId >= 0) this.#learn(coordinator.endpoint, coordinator.leaderEpoch);
   }
 
-  #learn(endpoint: string | undefined, term: number): void {
-    if (endpoint && term >= this.#term) [this.#endpoint, this.#term, this.#stale] = [endpoint, term, false];
+  /** The endpoint is empty if the coordinator lacks the client's listener. Other brokers forward to it then. */
+  #learn(endpoint: string, term: number): void {
+    if (term >= this.#term) [this.#endpoint, this.#term, this.#stale] = [endpoint, term, false];
   }
 }

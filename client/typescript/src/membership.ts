@@ -101,9 +101,10 @@ export class Membership {
     for (let failures = 0; !this.ended; ) {
       if (this.#host.idleMs() > this.settings.rebalanceTimeoutMs) return this.leave('maxPollIntervalMs was exceeded');
       const { signal } = (this.#heartbeat = new AbortController());
-      const attempts = this.#cluster.progress.expect(subject, () => !this.ended, now() + this.#waitMs);
+      const waitMs = this.#waitMs(failures);
+      const attempts = this.#cluster.progress.expect(subject, () => !this.ended, now() + waitMs);
       try {
-        await this.#sendHeartbeat(signal, (broker) => (attempts.broker = broker));
+        await this.#sendHeartbeat(waitMs, signal, (broker) => (attempts.broker = broker));
         this.#cluster.progress.succeeded(subject);
         failures = 0;
       } catch (thrown) {
@@ -118,16 +119,15 @@ export class Membership {
     }
   }
 
-  /** A member outside its session cannot consume, so it needs the response at once. */
-  get #waitMs(): number {
-    return this.inSession ? Math.min(this.settings.heartbeatIntervalMs, 30_000) : 0;
+  /** A member outside its session, or one whose last heartbeat failed, needs the response at once. */
+  #waitMs(failures: number): number {
+    return this.inSession && failures === 0 ? Math.min(this.settings.heartbeatIntervalMs, 30_000) : 0;
   }
 
-  async #sendHeartbeat(signal: AbortSignal, onRouted: (endpoint: string) => void): Promise<void> {
+  async #sendHeartbeat(waitMs: number, signal: AbortSignal, onRouted: (endpoint: string) => void): Promise<void> {
     const { epoch, topics } = this.assignment;
     const { heartbeatIntervalMs, sessionTimeoutMs } = this.settings;
     const sentAt = now();
-    const waitMs = this.#waitMs;
     const response = await this.#coordinator.call(
       GroupService.method.groupHeartbeat,
       {

@@ -1,4 +1,4 @@
-const INITIAL_BYTES = 128 << 10;
+export const INITIAL_BYTES = 128 << 10;
 const MIN_BYTES = 16 << 10;
 const MAX_BYTES = 32 << 20;
 

@@ -18,7 +18,7 @@ const DIRECTIONS: Readonly<Record<string, Direction>> = {
   Receive: 'download',
 };
 const CONNECT_POLL_MS = 10;
-/** How long a request waits for a new connection before it goes to a suspect broker. */
+/** How long a request waits for a new connection before it is forwarded or goes to a suspect broker. */
 const CONNECT_GRACE_MS = 250;
 /** How long a single address may lead to no leader before the client connects anew. */
 const LEADERLESS_MS = 2_000;
@@ -134,9 +134,12 @@ export class Transport {
     options.onRouted?.(link.endpoint);
     if (options.once) await this.#probe(link, deadline, signal);
     this.#checkOpen(signal);
+    const limit = maxBytes?.(link.downloadBytes);
     const response = await link.call({
       path: `/${method.parent.typeName}/${method.name}`,
-      body: body ?? encode({ maxBytes: maxBytes!(link.downloadBytes) }),
+      body: body ?? encode({ maxBytes: limit }),
+      // The records of a discarded receive would stay locked.
+      restartableBytes: method.name === 'Fetch' ? limit : undefined,
       direction: DIRECTIONS[method.name],
       timeoutMs: options.once ? Infinity : this.#requestTimeoutMs,
       metadata,
@@ -215,6 +218,10 @@ export class Transport {
       this.#checkOpen(signal);
       const first = mayPrefer ? this.#link(preferred) : undefined;
       if (first && !first.hasTimedOut && state(first) === 'ready') return first;
+      if (now() < graceEndsAt && first?.isAboutToConnect(DIRECTIONS[method], CONNECT_GRACE_MS)) {
+        await this.sleep(CONNECT_POLL_MS, signal);
+        continue;
+      }
       const candidates = this.#inTurn(method);
       let link = candidates.find((candidate) => !candidate.isSuspect && state(candidate) === 'ready');
       if (!link && (now() >= graceEndsAt || !candidates.some((candidate) => state(candidate) === 'connecting'))) {

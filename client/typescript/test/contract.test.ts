@@ -145,6 +145,21 @@ test('fetches and batches follow the rate of the link', async (t) => {
   for (const bytes of await sizesAt(Infinity, 400)) assert.ok(bytes > 1_000_000, `${bytes}`);
 });
 
+test('a large fetch starts again when the link narrows', async (t) => {
+  const network = new Network(t);
+  const poll = await warmUp(network, 'consumer');
+  network.bytesPerSecond = 100_000;
+  await network.within(7_000, poll());
+});
+
+test('other brokers forward to a new leader without an address', async (t) => {
+  const network = new Network(t);
+  const [send, commit] = [await warmUp(network, 'producer'), await warmUp(network, 'transaction')];
+  network.isolated.set('a:1', 'fails');
+  network.leader = { endpoint: '', leaderEpoch: 2 };
+  await network.within(2_000, Promise.all([send(), commit()]));
+});
+
 test('a write that waits for the transfer window has a definite outcome', async (t) => {
   const network = new Network(t);
   network.partitions = 2;

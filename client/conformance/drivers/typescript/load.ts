@@ -53,3 +53,4 @@ function work(): Promise<void> {
 await { producer: produce, consumer: consume, worker: work }[role]!();
 process.exit();
 process.exit();
+process.exit();
