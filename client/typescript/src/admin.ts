@@ -163,7 +163,8 @@ export class Admin implements AsyncDisposable {
     const target = checkPartition(partition);
     return this.#cluster.retry(limits, async () => {
       const request = { partitions: [{ target, query }], isolationLevel: isolation(isolationLevel) };
-      const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, limits)).offsets[0]?.outcome;
+      const call = { ...limits, superseded: this.#cluster.failover(target.topic) };
+      const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, call)).offsets[0]?.outcome;
       if (outcome?.case === 'offset') return outcome.value;
       if (outcome?.case !== 'error') throw amend('The response has no offset');
       const error = fromPartitionError(outcome.value);

@@ -13,7 +13,7 @@ export interface LinkContext {
   open(endpoint: string): Channel;
   /** Milliseconds, without the pauses of this process. */
   clock(): number;
-  /** Probes other brokers, and returns whether one has answered a probe that was sent at or after this time. */
+  /** Probes other brokers, and returns whether one has responded to a probe that was sent at or after this time. */
   anotherResponds(endpoint: string, since: number): boolean;
 }
 
@@ -26,7 +26,7 @@ export class BrokerLink {
   readonly #control: Connection;
   readonly #both: readonly Connection[];
   /** While the broker is silent: the search for a sign that the client's own network works. */
-  #inquiry: { readonly since: number; readonly channel: Channel; answeredAt?: number } | undefined;
+  #inquiry: { readonly since: number; readonly channel: Channel; respondedAt?: number } | undefined;
   #avoidUntil = 0;
   #timer: NodeJS.Timeout | undefined;
   #onRetired: (() => void) | undefined;
@@ -45,8 +45,8 @@ export class BrokerLink {
 
   /** True if a request that any broker can serve should go to another. */
   get isSuspect(): boolean {
-    const isLate = ({ hasOverdueCall, unanswered }: Connection) =>
-      hasOverdueCall || (unanswered !== undefined && this.#context.clock() - unanswered.since >= OVERDUE_MS);
+    const isLate = ({ hasOverdueCall, pendingProbe }: Connection) =>
+      hasOverdueCall || (pendingProbe !== undefined && this.#context.clock() - pendingProbe.since >= OVERDUE_MS);
     return this.hasTimedOut || this.#both.some(isLate);
   }
 
@@ -76,11 +76,11 @@ export class BrokerLink {
     }
   }
 
-  /** Returns whether the broker has answered a probe sent at or after this time, and otherwise probes it. */
+  /** Returns whether the broker has responded to a probe sent at or after this time, and otherwise probes it. */
   responds(since: number): boolean {
-    if (this.#control.answeredProbeAt >= since) return true;
+    if (this.#control.confirmedAt >= since) return true;
     this.#control.probe();
-    if (this.#data.isOpen && this.#data.answeredProbeAt < since) this.#data.probe();
+    if (this.#data.isOpen && this.#data.confirmedAt < since) this.#data.probe();
     this.#watch();
     return false;
   }
@@ -95,7 +95,7 @@ export class BrokerLink {
     clearTimeout(this.#timer);
     this.#endInquiry();
     const error = new BalsaError('CLOSED', 'The client was closed with a request in flight');
-    for (const connection of this.#both) connection.close(error, connection.unanswered !== undefined);
+    for (const connection of this.#both) connection.close(error, connection.pendingProbe !== undefined);
     this.#onRetired?.();
   }
 
@@ -113,10 +113,10 @@ export class BrokerLink {
   }
 
   #checkConnection(connection: Connection, other: Connection, time: number): void {
-    const probe = connection.unanswered;
+    const probe = connection.pendingProbe;
     if (!probe || other.heardAt <= probe.since) return;
     probe.brokerHeardAt ??= time;
-    const remainingMs = probe.since + (SILENCE_MS + probe.allowanceMs) * connection.patience - time;
+    const remainingMs = probe.since + (SILENCE_MS + probe.allowanceMs) * connection.timeoutFactor - time;
     // A firewall forgets many connections at once, and the retries should not find that out one after another.
     if (remainingMs < 2 * OVERDUE_MS) this.#context.anotherResponds(this.endpoint, probe.since);
     // A broker that continues after a pause does not respond on all connections at the same moment.
@@ -125,21 +125,21 @@ export class BrokerLink {
   }
 
   #checkBroker(time: number): void {
-    const probedAt = Math.min(...this.#both.map(({ unanswered }) => unanswered?.since ?? Infinity));
+    const probedAt = Math.min(...this.#both.map(({ pendingProbe }) => pendingProbe?.since ?? Infinity));
     const silentMs = time - Math.max(probedAt, this.#data.heardAt, this.#control.heardAt);
     if (silentMs >= OVERDUE_MS) for (const connection of this.#both) connection.probe();
     if (silentMs < 2 * OVERDUE_MS) return this.#endInquiry();
     const inquiry = (this.#inquiry ??= { since: time, channel: this.#context.open(this.endpoint) });
-    if (inquiry.answeredAt === undefined) {
+    if (inquiry.respondedAt === undefined) {
       const state = inquiry.channel.state();
-      if (this.#context.anotherResponds(this.endpoint, inquiry.since) || state === 'ready') inquiry.answeredAt = time;
+      if (this.#context.anotherResponds(this.endpoint, inquiry.since) || state === 'ready') inquiry.respondedAt = time;
       else if (state === 'stuck') this.#endInquiry();
       return;
     }
-    const patience = Math.max(...this.#both.map(({ hasCalls, patience }) => (hasCalls ? patience : 1)));
-    // The longer the answer took, the more the link is congested.
-    const graceMs = Math.max(OVERDUE_MS, inquiry.answeredAt - inquiry.since);
-    if (silentMs < SILENCE_MS * patience || time - inquiry.answeredAt < graceMs) return;
+    const timeoutFactor = Math.max(...this.#both.map(({ hasCalls, timeoutFactor }) => (hasCalls ? timeoutFactor : 1)));
+    // The longer the response took, the more the link is congested.
+    const graceMs = Math.max(OVERDUE_MS, inquiry.respondedAt - inquiry.since);
+    if (silentMs < SILENCE_MS * timeoutFactor || time - inquiry.respondedAt < graceMs) return;
     this.#endInquiry();
     const message = `${this.endpoint} has sent nothing for ${Math.round(silentMs)} ms since a probe`;
     for (const connection of this.#both) connection.giveUp(message);

@@ -15,6 +15,7 @@ import { fromPartitionError } from './wire-errors.js';
 const METADATA_MAX_AGE_MS = 30_000;
 const METADATA_MIN_AGE_MS = 250;
 const REFRESH_OVERDUE_MS = 1_000;
+const LOOKUP_INTERVAL_MS = 500;
 const LEADER_POLL_MS = 100;
 
 export interface Topic {
@@ -44,6 +45,12 @@ export class Cluster {
   readonly #retryBudgets = new Map<string, RetryBudget>();
   #endpoints = new Map<number, string>();
   #id: string | undefined;
+  #controller = { id: -1, metadataVersion: 0n };
+  /** The addresses of the brokers that the latest metadata calls dead. */
+  #dead = new Set<string>();
+  /** Counts the new leaders and controllers that metadata has shown. */
+  #failovers = 0;
+  #lookUpAt = 0;
 
   constructor(options: ClientOptions) {
     this.requestTimeoutMs = integer('requestTimeoutMs', options.requestTimeoutMs ?? 10_000, 1, MAX_INT32);
@@ -76,7 +83,24 @@ export class Cluster {
     request: MessageInitShape<I>,
     limits: Limits,
   ): Promise<MessageShape<O>> {
-    return this.retry(limits, () => this.call(method, request, limits));
+    return this.retry(limits, () => this.call(method, request, { ...limits, superseded: this.failover() }));
+  }
+
+  /**
+   * Returns `superseded` for a call that any broker may forward: true once its broker is dead, or the controller or a
+   * leader of the topic has changed.
+   */
+  failover(topic = '__groups'): (broker: string) => boolean {
+    const [before, formerlyDead] = [this.#failovers, this.#dead];
+    return (broker) => {
+      if (now() >= this.#lookUpAt) {
+        this.#lookUpAt = now() + LOOKUP_INTERVAL_MS;
+        // The waiting request reports any lasting failure.
+        this.metadata([topic], {}).catch(() => {});
+      }
+      // Only metadata from after the start of the call counts, since the broker may have returned.
+      return this.#failovers > before || (this.#dead !== formerlyDead && this.#dead.has(broker));
+    };
   }
 
   /** Repeats an attempt until it succeeds, fails permanently or reaches its limits. See `backoff` for `moved`. */
@@ -147,6 +171,13 @@ export class Cluster {
     }
     this.#endpoints = new Map(response.brokers.map(({ id, endpoint }) => [id, endpoint]));
     this.#transport.setBrokers(response.brokers.map((broker) => broker.endpoint).filter(Boolean));
+    const { controllerId, metadataVersion, brokers } = response;
+    // A broker without a controller may be the isolated one.
+    if (controllerId >= 0 && metadataVersion >= this.#controller.metadataVersion) {
+      if (this.#controller.id >= 0 && this.#controller.id !== controllerId) this.#failovers++;
+      this.#controller = { id: controllerId, metadataVersion };
+      this.#dead = new Set(brokers.filter(({ alive }) => !alive).map(({ endpoint }) => endpoint));
+    }
     for (const topic of response.topics) this.#cache(topic);
     return response;
   }
@@ -251,6 +282,7 @@ export class Cluster {
     const hasNewLeader = partitions.some(
       ({ partition, leader }) => leader?.endpoint && leader.leaderEpoch > (leaders[partition]?.leaderEpoch ?? 0),
     );
+    if (same && hasNewLeader) this.#failovers++;
     const refreshes = same && !hasNewLeader ? old.refreshes : new RetryBudget({ capacity: 40, perSecond: 1 });
     for (const { partition, leader } of partitions) leaders[partition] = newer(leaders[partition], leader);
     const previousId = same ? old.previousId : old?.id;

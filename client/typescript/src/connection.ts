@@ -6,7 +6,7 @@ import { now } from './sync.js';
 import { INITIAL_BYTES, type TransferWindow } from './transfer-window.js';
 
 export const OVERDUE_MS = 500;
-const MAX_PATIENCE = 32;
+const MAX_TIMEOUT_FACTOR = 32;
 const ALLOWANCE_MS_PER_WINDOW = 4_000;
 /** Fewer bytes between two checks may be only pings and the responses to probes. */
 const MIN_FLOW_BYTES = 256;
@@ -26,8 +26,8 @@ export interface Request extends WireRequest {
   /** The size limit of a response that can be discarded and requested again at no cost. */
   readonly restartableBytes?: number;
   readonly signal?: AbortSignal;
-  /** Polled while the call is overdue. True abandons it. */
-  readonly superseded?: () => boolean;
+  /** Polled while the call is overdue and has no response. True abandons it. */
+  readonly superseded?: (broker: string) => boolean;
 }
 
 interface Call {
@@ -52,11 +52,11 @@ export function probeRequest(deadline = Infinity): WireRequest {
 export class Connection {
   heardAt = -Infinity;
   /** The probe since which nothing has arrived, and how long it may wait behind transfers. */
-  unanswered: { readonly since: number; readonly allowanceMs: number; brokerHeardAt?: number } | undefined;
+  pendingProbe: { readonly since: number; readonly allowanceMs: number; brokerHeardAt?: number } | undefined;
   /** When the last probe that got a response was sent. */
-  answeredProbeAt = -Infinity;
+  confirmedAt = -Infinity;
   /** The factor for the times after which the connection is given up. */
-  patience = 1;
+  timeoutFactor = 1;
   hasOverdueCall = false;
   /** Since when, on the clock of deadlines, the connection is wanted but not established. */
   connectingSince: number | undefined;
@@ -88,7 +88,7 @@ export class Connection {
   }
 
   get busy(): boolean {
-    return this.hasCalls || this.unanswered !== undefined;
+    return this.hasCalls || this.pendingProbe !== undefined;
   }
 
   /** How many responses are arriving. */
@@ -124,7 +124,7 @@ export class Connection {
     const checkedAt = this.#checkedAt;
     const time = (this.#checkedAt = this.#clock());
     const bytes = this.#channel?.takeBytesRead() ?? 0;
-    if (bytes > 0) [this.heardAt, this.unanswered] = [time, undefined];
+    if (bytes > 0) [this.heardAt, this.pendingProbe] = [time, undefined];
     let isFlowing = false;
     this.hasOverdueCall = false;
     for (const call of this.#calls) {
@@ -143,7 +143,7 @@ export class Connection {
         this.#abandon(call, new BalsaError('TIMEOUT', `The request to ${this.#endpoint} timed out`));
       } else if (time >= call.overdueAt) {
         this.hasOverdueCall = true;
-        if (!superseded?.()) continue;
+        if (call.receiving || !superseded?.(this.#endpoint)) continue;
         this.#abandon(call, new BalsaError('NOT_LEADER', `The leader changed during a request to ${this.#endpoint}`));
       }
     }
@@ -153,22 +153,22 @@ export class Connection {
 
   /** Makes a live broker send something: a response, or the settings of a new connection. */
   probe(): void {
-    if (this.unanswered || this.state() !== 'ready') return;
+    if (this.pendingProbe || this.state() !== 'ready') return;
     const [since, channel] = [this.#clock(), this.#channel!];
     // On a congested link, TCP can pause one response for seconds while others flow.
     const allowanceMs = this.#uploadAllowanceMs() + (this.receiving > 0 ? ALLOWANCE_MS_PER_WINDOW : 0);
-    this.unanswered = { since, allowanceMs };
+    this.pendingProbe = { since, allowanceMs };
     const onEnd = (outcome: Uint8Array | BalsaError) => {
       if (channel !== this.#channel) return;
-      this.#cancelProbe = this.unanswered = undefined;
-      if (!(outcome instanceof BalsaError && outcome.reason === 'NETWORK')) this.answeredProbeAt = since;
+      this.#cancelProbe = this.pendingProbe = undefined;
+      if (!(outcome instanceof BalsaError && outcome.reason === 'NETWORK')) this.confirmedAt = since;
     };
     this.#cancelProbe ??= channel.send(probeRequest(), () => {}, onEnd);
   }
 
   /** Closes a connection that delivers too little. It may have been only slow, so the next one gets more time. */
   giveUp(message: string): void {
-    if (this.hasCalls) this.patience = Math.min(2 * this.patience, MAX_PATIENCE);
+    if (this.hasCalls) this.timeoutFactor = Math.min(2 * this.timeoutFactor, MAX_TIMEOUT_FACTOR);
     for (const direction of new Set([...this.#calls].map((call) => call.request.direction))) {
       if (direction) this.#windows[direction].timedOut();
     }
@@ -180,7 +180,7 @@ export class Connection {
     for (const call of this.#calls) this.#abandon(call, error);
     this.#cancelProbe?.();
     this.#channel?.close(reset);
-    this.#channel = this.#cancelProbe = this.unanswered = undefined;
+    this.#channel = this.#cancelProbe = this.pendingProbe = undefined;
     this.hasOverdueCall = false;
   }
 
@@ -215,7 +215,7 @@ export class Connection {
     call.cancel = this.#channel!.send(call.request, onHeaders, (outcome) => {
       if (this.#end(call, outcome) && !(outcome instanceof BalsaError)) {
         const time = this.#clock();
-        this.patience = 1;
+        this.timeoutFactor = 1;
         if (direction === 'upload') this.#uploadTimeoutMs = 4 * (time - sentAt);
         measure?.(direction === 'upload' ? body.length : outcome.length, time);
       }
@@ -230,7 +230,7 @@ export class Connection {
   #onTimeout({ direction, timeoutMs }: Request): void {
     if (direction) this.#windows[direction].timedOut();
     if (direction !== 'upload') return;
-    this.#uploadTimeoutMs = Math.min(2 * Math.max(this.#uploadTimeoutMs, timeoutMs), MAX_PATIENCE * timeoutMs);
+    this.#uploadTimeoutMs = Math.min(2 * Math.max(this.#uploadTimeoutMs, timeoutMs), MAX_TIMEOUT_FACTOR * timeoutMs);
   }
 
   #abandon(call: Call, error: BalsaError): void {

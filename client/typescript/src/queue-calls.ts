@@ -90,6 +90,7 @@ export class QueueCalls {
       endpoint: this.#turn?.endpoint,
       waitMs,
       signal,
+      superseded: this.#cluster.failover(topic),
       maxBytes: (windowBytes) =>
         Math.min(Math.ceil(windowBytes * Math.min(1, this.#lockMs / FULL_WINDOW_LOCK_MS)), MAX_RECEIVE_BYTES),
       onRouted: (broker) => {
@@ -129,6 +130,7 @@ export class QueueCalls {
         const request = { group: this.#queue.group, acknowledgements };
         const { results, lockMs } = await this.#cluster.call(QueueService.method.acknowledge, request, {
           endpoint: this.#turn?.endpoint,
+          superseded: this.#cluster.failover(this.#queue.topic),
           deadline,
           signal,
         });

@@ -20,7 +20,7 @@ const DIRECTIONS: Readonly<Record<string, Direction>> = {
 const CONNECT_POLL_MS = 10;
 /** How long a request waits for a new connection before it is forwarded or goes to a suspect broker. */
 const CONNECT_GRACE_MS = 250;
-/** How long a single address may lead to no leader before the client connects anew. */
+/** How long a single address may lead to no leader before the client connects again. */
 const LEADERLESS_MS = 2_000;
 /** Headers are limited, and brokers ignore the rest. */
 const MAX_CLIENT_ID_CHARS = 256;
@@ -39,7 +39,7 @@ export interface CallOptions {
   /** Sets the request's `maxBytes`, given the bytes that the link carries in about a second. */
   maxBytes?: (windowBytes: number) => number;
   /** Polled while the call is overdue. True abandons it with `NOT_LEADER` and an unknown outcome. */
-  superseded?: () => boolean;
+  superseded?: (broker: string) => boolean;
   /** Receives the address of the broker that gets the request. */
   onRouted?: (endpoint: string) => void;
 }

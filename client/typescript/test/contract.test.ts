@@ -75,7 +75,7 @@ for (const role of Object.keys(ROLES) as Role[]) {
   }
 }
 
-for (const role of ['producer', 'transaction', 'consumer'] as const) {
+for (const role of ['producer', 'transaction', 'consumer', 'queue'] as const) {
   test(`${role}: an overdue call is abandoned for a new leader`, async (t) => {
     const network = new Network(t);
     const operation = await warmUp(network, role);
@@ -86,6 +86,13 @@ for (const role of ['producer', 'transaction', 'consumer'] as const) {
     await network.within(1_000, pending);
   });
 }
+
+test('an overdue receive leaves a broker that the others call dead', async (t) => {
+  const network = new Network(t);
+  const receive = await warmUp(network, 'queue');
+  network.isolated.set((network.dead = 'a:1'), 'hangs');
+  await network.within(1_500, receive());
+});
 
 test('a write without idempotence is not abandoned for a new leader', async (t) => {
   const network = new Network(t);

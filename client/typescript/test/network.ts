@@ -54,6 +54,8 @@ export class Network {
   leader = { endpoint: 'a:1', leaderEpoch: 1 };
   /** Where new connections to any other address lead. */
   balancedTo = 'a:1';
+  /** The broker that metadata calls dead. */
+  dead = '';
   readonly silent = new Set<string>();
   /** Brokers without peers still name the first leader. Their other calls hang, fail or find no records. */
   readonly isolated = new Map<string, 'hangs' | 'fails' | 'empty'>();
@@ -187,7 +189,7 @@ export class Network {
     const isolation = this.isolated.get(broker);
     const leader = isolation ? { endpoint: 'a:1', leaderEpoch: 1 } : this.leader;
     if (method === 'GetMetadata') {
-      const brokers = BROKERS.map((endpoint, id) => ({ id, endpoint }));
+      const brokers = BROKERS.map((endpoint, id) => ({ id, endpoint, alive: endpoint !== this.dead }));
       return {
         clusterId: 'c',
         brokers,

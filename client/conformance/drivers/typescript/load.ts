@@ -54,3 +54,4 @@ await { producer: produce, consumer: consume, worker: work }[role]!();
 process.exit();
 process.exit();
 process.exit();
+process.exit();
