@@ -103,7 +103,7 @@ class ClientContractTest {
     }
 
     @Test
-    void replacesAForgottenConnectionWithGrowingPatience() {
+    void replacesAForgottenConnectionWithAGrowingTimeout() {
         for (long afterMs : List.of(2_500L, 4_500L, 8_500L)) {
             fetch(FETCH);
             wire.forgetConnections();
