@@ -443,6 +443,10 @@ public final class Driver {
                 options.put(option, text(command, field));
             }
         });
+        if (command.has("delivery_timeout_ms")) {
+            // The default of the other clients. Java's own would not fit into a short delivery timeout.
+            options.put("request.timeout.ms", "10000");
+        }
         if (command.has("security")) {
             JsonObject security = command.getAsJsonObject("security").deepCopy();
             boolean tls = !security.has("tls") || security.remove("tls").getAsBoolean();
