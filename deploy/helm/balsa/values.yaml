@@ -47,6 +47,8 @@ external:
   # For each broker's service, where {id} and {host} stand for the broker's; and for the bootstrap service.
   annotations: {}
   bootstrapAnnotations: {}
+  # Local keeps a client's IP address, but works only on the broker's own node. By default, Local wherever that works.
+  trafficPolicy: ""
   # For LoadBalancer: the networks that may connect, such as 10.0.0.0/8.
   sourceRanges: []
 

@@ -32,6 +32,8 @@ metadata:
   {{- end }}
 spec:
   type: {{ $external.type }}
+  {{- $reachesOwnNode := or (not $isNodePort) (and (gt $id 0) (not (or $external.host $external.hosts))) }}
+  externalTrafficPolicy: {{ $external.trafficPolicy | default (ternary "Local" "Cluster" $reachesOwnNode) }}
   {{- if and $external.sourceRanges (not $isNodePort) }}
   loadBalancerSourceRanges: {{ toJson $external.sourceRanges }}
   {{- end }}

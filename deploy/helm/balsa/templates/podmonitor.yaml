@@ -15,7 +15,7 @@ spec:
       {{- include "balsa.selector" . | nindent 6 }}
   podMetricsEndpoints:
     - port: http
-      {{- if ge (int (include "balsa.step" .)) 4 }}
+      {{- if ge (int (include "balsa.step" .)) 3 }}
       scheme: https
       tlsConfig:
         # Prometheus connects to a pod's IP address, which the certificate does not name.

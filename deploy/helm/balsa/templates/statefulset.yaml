@@ -1,6 +1,7 @@
 {{- $wait := ternary (int .Values.safeToStopSeconds) 0 (ge (len .Values.controllers) 3) -}}
 {{- $secure := .Values.security.enabled -}}
-{{- $needsTls := ge (int (include "balsa.step" .)) 4 -}}
+{{- $needsTls := ge (int (include "balsa.step" .)) 3 -}}
+{{- $port := ternary 9092 9093 (empty (include "balsa.hasTlsPorts" .)) -}}
 {{- $scheme := ternary ", scheme: HTTPS" "" $needsTls -}}
 {{- $store := default dict .Values.objectStore -}}
 {{- $external := default dict .Values.external -}}
@@ -95,7 +96,7 @@ spec:
               value: $(POD_NAME).{{ include "balsa.domain" . }}:9192
             - name: BALSA_BOOTSTRAP
               {{- if $needsTls }}
-              value: $(POD_NAME).{{ include "balsa.domain" . }}:{{ include "balsa.port" . }},{{ include "balsa.bootstrap" . }}
+              value: $(POD_NAME).{{ include "balsa.domain" . }}:{{ $port }},{{ include "balsa.service" . }}:{{ $port }}
             - name: BALSA_PROFILE
               value: /etc/balsa/admin.properties
               {{- else }}

@@ -69,7 +69,8 @@ public final class ListenerKeys {
             TlsKeys.JWKS_URL,
             TlsKeys.JWT_ISSUER,
             TlsKeys.JWT_AUDIENCE,
-            TlsKeys.JWT_PRINCIPAL_CLAIM));
+            TlsKeys.JWT_PRINCIPAL_CLAIM,
+            TlsKeys.JWT_PRINCIPAL_PREFIX));
 
     private ListenerKeys() {}
 

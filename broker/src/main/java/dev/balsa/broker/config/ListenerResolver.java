@@ -147,11 +147,19 @@ final class ListenerResolver {
         BiConsumer<String, String> require = (option, name) -> {
             if (!names.contains(name)) {
                 problems.add(option + " names the listener " + name + ", but the listeners are "
-                        + String.join(", ", names) + "; correct the name, or add it to listeners");
+                        + String.join(", ", names) + "; correct or remove the name, or add it to listeners");
             }
         };
         advertised.keySet().forEach(name -> require.accept(ListenerKeys.ADVERTISED.name(), name));
         config.get(ListenerKeys.GRPC_NAMES).forEach(name -> require.accept(ListenerKeys.GRPC_NAMES.name(), name));
+        // A map may be shared with nodes that have other listeners. That is harmless if it covers all of this node's.
+        Set<String> mapped = config.get(ListenerKeys.SECURITY_PROTOCOLS).keySet();
+        if (listeners.stream().anyMatch(ListenerConfig::hasImpliedSecurity)
+                || (config.get(BrokerKeys.HTTP_LISTENER).isPresent() && !mapped.contains("HTTP"))) {
+            mapped.stream()
+                    .filter(name -> SecurityProtocol.named(name).isEmpty() && !Set.of(GRPC, KAFKA, "HTTP", "CONTROLLER").contains(name))
+                    .forEach(name -> require.accept(ListenerKeys.SECURITY_PROTOCOLS.name(), name));
+        }
         if (isGrpc(KAFKA)) {
             problems.add("grpc.listener.names lists KAFKA, which always serves Kafka clients; choose another name");
         }

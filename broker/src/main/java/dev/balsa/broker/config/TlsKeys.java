@@ -88,6 +88,11 @@ public final class TlsKeys {
             key("jwt.audience", ConfigType.text(2_048), "", "A value that the aud claim of a token must contain.");
     public static final ConfigKey<String> JWT_PRINCIPAL_CLAIM =
             key("jwt.principal.claim", ConfigType.text(255), "sub", "The claim that holds the user name.");
+    public static final ConfigKey<String> JWT_PRINCIPAL_PREFIX = key(
+            "jwt.principal.prefix",
+            ConfigType.text(64),
+            "",
+            "Precedes the user name from a token, so that its issuer cannot name the users of another issuer.");
 
     /** All options, in the order of their declaration. */
     static final List<ConfigKey<?>> ALL = List.copyOf(DECLARED);

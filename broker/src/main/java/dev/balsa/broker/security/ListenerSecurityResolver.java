@@ -69,7 +69,7 @@ record ListenerSecurityResolver(
             methods.add(CERTIFICATE);
         }
         if (clientAuth.equals("required")) {
-            methods.remove(ANONYMOUS);
+            methods.removeIf(method -> method == ANONYMOUS || (method == CERTIFICATE && protocol.usesSasl()));
         }
         return methods;
     }
@@ -159,7 +159,7 @@ record ListenerSecurityResolver(
                     URI.create(keys).toURL(),
                     config.get(TlsKeys.JWT_ISSUER),
                     config.get(TlsKeys.JWT_AUDIENCE),
-                    config.get(TlsKeys.JWT_PRINCIPAL_CLAIM));
+                    config.get(TlsKeys.JWT_PRINCIPAL_CLAIM), config.get(TlsKeys.JWT_PRINCIPAL_PREFIX));
         } catch (MalformedURLException | IllegalArgumentException e) {
             problems.add(option(TlsKeys.JWKS_URL) + " is malformed: " + e.getMessage());
             return null;

@@ -40,7 +40,7 @@ public record ListenerSecuritySettings(
         }
     }
 
-    public record Jwt(URL keys, String issuer, String audience, String principalClaim) {}
+    public record Jwt(URL keys, String issuer, String audience, String principalClaim, String principalPrefix) {}
 
     static ListenerSecuritySettings of(ListenerConfig listener, List<String> problems) {
         return new ListenerSecurityResolver(
@@ -83,7 +83,8 @@ public record ListenerSecuritySettings(
         return tls == null ? allowsAnonymous() : tls.servesPlaintext();
     }
 
-    boolean wantsCertificate() {
+    /** Whether the TLS handshake asks for a client certificate. */
+    public boolean wantsCertificate() {
         return requiresCertificate || methods.contains(AuthenticationMethod.CERTIFICATE);
     }
 }

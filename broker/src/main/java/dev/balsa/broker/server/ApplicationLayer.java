@@ -257,7 +257,7 @@ record ApplicationLayer(
 
     private static void monitorSecurity(BrokerContext context, BrokerSecurity security, AccessControl access) {
         BrokerSettings settings = context.settings();
-        context.monitors().healthChecks.add(new SecurityHealth(settings.security(), access.settings()));
+        context.monitors().healthChecks.add(new SecurityHealth(settings.security(), access.settings(), security::tlsStatus));
         context.monitors().metrics.add(samples -> {
             samples.add(Metric.ACL_DENIALS, (double) access.audit().denials());
             for (ListenerConfig listener : settings.listeners()) {

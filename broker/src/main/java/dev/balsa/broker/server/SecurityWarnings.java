@@ -1,5 +1,7 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerKeys;
 import dev.balsa.broker.config.ListenerProtocol;
@@ -7,6 +9,7 @@ import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.security.ListenerSecuritySettings;
 import dev.balsa.broker.security.SecuritySettings;
+import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +35,13 @@ final class SecurityWarnings {
 
     private void checkListener(String name, Endpoint address, boolean speaksKafka) {
         ListenerSecuritySettings security = settings.security().listener(name);
+        checkOwnIssuer(name, AuthenticationMethod.CERTIFICATE, TlsKeys.CLIENT_CA, TlsKeys.PRINCIPAL_RULES);
+        checkOwnIssuer(name, AuthenticationMethod.JWT, TlsKeys.JWKS_URL, TlsKeys.JWT_PRINCIPAL_PREFIX);
+        if (security.tls() != null && !security.requiresCertificate()
+                && settings.config().forListener(name).get(TlsKeys.CLIENT_AUTH).equals("required")) {
+            warnings.add("As in Kafka, ssl.client.auth does not apply to the SASL_SSL listener " + name + "; set "
+                    + ListenerKeys.prefixed(name, TlsKeys.CLIENT_AUTH) + " to required or none");
+        }
         if (security.exposesSecrets(speaksKafka) && !name.equals(ListenerConfig.HTTP)) {
             warnings.add("NO TLS: the listener " + name + " is SASL_PLAINTEXT, so a password or token sent to " + address
                     + " can be read on the network; make it SASL_SSL"
@@ -56,6 +66,17 @@ final class SecurityWarnings {
                     + " network only");
         } else {
             open(address);
+        }
+    }
+
+    /** Principals belong to the cluster, so an issuer that only one listener trusts needs a range of names. */
+    private void checkOwnIssuer(String name, AuthenticationMethod method, ConfigKey<?> issuer, ConfigKey<?> names) {
+        BrokerConfig config = settings.config();
+        if (settings.security().listener(name).methods().contains(method)
+                && !config.forListener(name).text(issuer).equals(config.text(issuer))
+                && !config.isSetFor(name, names)) {
+            warnings.add("SHARED NAMES: the issuer in " + ListenerKeys.prefixed(name, issuer)
+                    + " can name any user, even a super user; if it must not, set " + ListenerKeys.prefixed(name, names));
         }
     }
 

@@ -105,7 +105,7 @@ class MembershipControlTest {
                                 one.topic(),
                                 one.partition().partition(),
                                 one.partition().currentBrokers()))
-                        .toList());
+                        .toList(), Map.of());
     }
 
     private void request(MembershipRequest request) throws FailureException {

@@ -132,7 +132,7 @@ class MetadataGroupTest {
         var _ = submit(new RegisterBroker(
                 new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false, FeatureRange.SUPPORTED)));
         commitAll();
-        QuorumSurvey survey = new QuorumSurvey(Set.of(1), QuorumSurvey.NONE.controllers(), List.of());
+        QuorumSurvey survey = new QuorumSurvey(Set.of(1), QuorumSurvey.NONE.controllers(), List.of(), Map.of());
         var _ = submit(new ControllerCommand.ChangeMembership(
                 new MembershipRequest.Rebalance(OptionalLong.of(1 << 20)), survey, false));
         commitAll();

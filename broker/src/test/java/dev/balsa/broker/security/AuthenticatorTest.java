@@ -44,6 +44,7 @@ class AuthenticatorTest implements UserDirectory {
 
     private final Queue<Runnable> work = new ArrayDeque<>();
     private final List<String> audit = new ArrayList<>();
+    private String prefix = "";
     private Instant now = Instant.parse("2030-01-01T00:00:00Z");
     private String password = "s3cret";
     private int hashes;
@@ -155,6 +156,13 @@ class AuthenticatorTest implements UserDirectory {
     }
 
     @Test
+    void anIssuerWithAPrefixCannotNameOtherUsers() throws Exception {
+        prefix = "partner-";
+        authenticator = accepting(AuthenticationMethod.JWT);
+        assertEquals("User:partner-admin", login(bearer(claims().subject("admin"))));
+    }
+
+    @Test
     void aTokenExpiresOnAnOpenConnectionWithoutThrottlingOthers() throws Exception {
         LoginSession session = session(HOST);
         String header = bearer(claims());
@@ -183,7 +191,7 @@ class AuthenticatorTest implements UserDirectory {
     private Authenticator accepting(AuthenticationMethod... methods) throws Exception {
         ListenerSecuritySettings.Jwt jwt = List.of(methods).contains(AuthenticationMethod.JWT)
                 ? new ListenerSecuritySettings.Jwt(
-                        URI.create(issuer.jwksUrl()).toURL(), TestIssuer.ISSUER, TestIssuer.AUDIENCE, "sub")
+                        URI.create(issuer.jwksUrl()).toURL(), TestIssuer.ISSUER, TestIssuer.AUDIENCE, "sub", prefix)
                 : null;
         return new Authenticator(
                 new ListenerSecuritySettings(null, Set.of(methods), Set.of(), false, jwt),

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -56,6 +57,7 @@ class ListenerOptionsTest {
             SASL_SSL | authentication.methods=anonymous,certificate sasl.enabled.mechanisms=PLAIN | [CERTIFICATE, PASSWORD] [PLAIN] false
             SASL_SSL | ssl.client.auth=required sasl.enabled.mechanisms=PLAIN | [PASSWORD] [PLAIN] false
             SASL_SSL | listener.name.A.ssl.client.auth=required sasl.enabled.mechanisms=PLAIN | [PASSWORD] [PLAIN] true
+            SASL_SSL | listener.name.a.ssl.client.auth=required listener.name.a.authentication.methods=certificate,password sasl.enabled.mechanisms=PLAIN | [PASSWORD] [PLAIN] true
             SASL_SSL | listener.name.a.authentication.methods=anonymous,password sasl.enabled.mechanisms=PLAIN | [ANONYMOUS, PASSWORD] [PLAIN] false
             """)
     void aListenerAcceptsWhatFitsItsSecurityProtocol(SecurityProtocol protocol, String options, String expected)
@@ -85,6 +87,7 @@ class ListenerOptionsTest {
             grpc.listener.names=B | grpc.listener.names names the listener B
             listener.name.b.ssl.client.auth=required | names the listener B, but the listeners are GRPC
             listener.name.grpc.log.dir=x | can be followed by authentication.methods
+            listener.security.protocol.map=GRCP:SASL_PLAINTEXT | names the listener GRCP
             listener= | there is no gRPC listener
             listener=a:1 listeners=GRPC://a:2 | both define the listener GRPC
             listeners=C://a:1 controller.listener.names=c listener.security.protocol.map=C:PLAINTEXT | peer.listener
@@ -112,6 +115,14 @@ class ListenerOptionsTest {
         List<String> warnings =
                 settings("listeners=SASL_PLAINTEXT://a:1 " + options).warnings();
         assertEquals(warns, warnings.toString().contains("can be read on the network"), warnings::toString);
+    }
+
+    @Test
+    void aListenersOwnAuthorityNeedsItsOwnNames() throws ConfigException {
+        String partner = TLS + "listeners=SSL://a:1 ssl.client.auth=required listener.name.ssl.ssl.ca.location=b";
+        assertTrue(settings(partner).warnings().toString().contains("SHARED NAMES"));
+        String rules = " listener.name.ssl.ssl.principal.mapping.rules=RULE:CN=(.*)/partner-$1/";
+        assertFalse(settings(partner + rules).warnings().toString().contains("SHARED NAMES"));
     }
 
     @Test

@@ -3,12 +3,14 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.chaos.simulated.BlockingKafkaConnection;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
@@ -70,6 +72,21 @@ class PartialPartitionTest {
         }
         cluster.eventually(() -> assertEquals(2L * size * size, cluster.via(1).endOffset("dead", 0)));
 
+        cluster.heal();
+        cluster.awaitHealthy();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 1-2, 3", "3, 2>3, 1", "4, 1-2 1-3 2-3, 4"})
+    void onlyTheBrokerThatCarriesTheDetoursIsUnsafeToStop(int size, String links, int bridge) {
+        ScriptedCluster cluster = withQueue(size, 3);
+        cut(cluster, links);
+        cluster.advance(Duration.ofSeconds(20));
+
+        for (int broker : cluster.running()) {
+            var check = TextCalls.of(cluster).call(MembershipServiceGrpc.getCheckStopMethod(), "broker_ids: " + broker);
+            assertEquals(broker == bridge, check.toString().contains(MetadataGroup.TOPIC), check::toString);
+        }
         cluster.heal();
         cluster.awaitHealthy();
     }

@@ -62,7 +62,7 @@ final class SafeToStopCommand extends AdminCommand {
                     ExitCode.CONFLICT,
                     "stopping " + subject + " would cost the quorum of " + atRisk.size() + " partitions, such as "
                             + atRisk.getFirst(),
-                    "balsa cluster health for replicas that are down or behind; a replication factor below 3 never survives a stop");
+                    "balsa cluster health for replicas that are down or behind, and for broken links; a replication factor below 3 never survives a stop");
         }
         if (!check.isSafe()) {
             throw new CommandFailure(

@@ -8,8 +8,11 @@ import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.security.ListenerSecuritySettings;
 import dev.balsa.broker.security.SecuritySettings;
+import dev.balsa.broker.security.TlsStatus;
 import dev.balsa.broker.security.access.SecurityImage;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,11 +22,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Warns of a cluster that is neither wholly open nor secure, and names the next step towards a secure one. */
-public record SecurityHealth(SecuritySettings security, AccessControl.Settings access) implements HealthCheck {
+public record SecurityHealth(SecuritySettings security, AccessControl.Settings access, Supplier<List<TlsStatus>> certificates) implements HealthCheck {
     private static final String STEP = "security.step";
     private static final String HAS_BEGUN = "security.begun";
     private static final String OPEN_LISTENERS = "security.open";
@@ -40,7 +44,7 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
         REQUIRE_PEER_TLS(PEER_RISK, "peer.ssl.mode=require"),
         AUTHENTICATE("all clients are anonymous", "a further listener that has TLS and authentication.methods"),
         CLOSE_OPEN_LISTENERS(
-                "clients need neither TLS nor credentials on the listeners ",
+                "clients need no credentials on the listeners ",
                 "these listeners secured or removed, once `balsa cluster clients` shows that their clients have moved"),
         LOG_DENIALS("every client may do everything", "authorization.log.only=true, and create the ACLs"),
         ENFORCE_ACLS(
@@ -64,7 +68,7 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
         facts.put(OPEN_LISTENERS, String.join(", ", openListeners()));
         if (security.peerTls() != null
                 || access.enforcement() != Enforcement.OFF
-                || openListeners().size() < security.listeners().size()) {
+                || !security.listeners().values().stream().allMatch(ListenerSecuritySettings::isOpen)) {
             facts.put(HAS_BEGUN, "");
         }
         if (access.enforcement() != Enforcement.OFF) {
@@ -76,16 +80,38 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
             facts.put(
                     OPTION + TlsKeys.METHODS.name() + suffix,
                     listener.methods().stream().sorted().map(Enum::name).collect(Collectors.joining(",")).toLowerCase(Locale.ROOT));
+            facts.put(OPTION + TlsKeys.SASL_MECHANISMS.name() + suffix, String.join(",", new TreeSet<>(listener.saslMechanisms())));
+            ListenerSecuritySettings.Jwt jwt = listener.jwt();
+            if (jwt != null) {
+                facts.put(OPTION + "jwt.*" + suffix, String.join(" ", jwt.issuer(), jwt.audience(), jwt.principalClaim(), jwt.principalPrefix()).strip());
+            }
             if (tls != null) {
+                facts.put(OPTION + TlsKeys.CLIENT_AUTH.name() + suffix, listener.requiresCertificate() ? "required" : "not required");
                 facts.put(OPTION + TlsKeys.PRINCIPAL_RULES.name() + suffix, Objects.toString(tls.principalRules(), ""));
             }
         });
+        certificates.get().stream()
+                .filter(status -> security.listeners().containsKey(status.listener()) && security.listener(status.listener()).wantsCertificate())
+                .forEach(status -> facts.put(
+                        OPTION + "the content of " + TlsKeys.CLIENT_CA.name() + " of the listener " + status.listener(),
+                        describe(status.inUse().trusted())));
         return facts;
     }
 
+    /** Identifies CAs by their keys, which a renewal keeps. */
+    private static String describe(List<X509Certificate> authorities) {
+        Set<Integer> keys = authorities.stream()
+                .map(ca -> Arrays.hashCode(ca.getPublicKey().getEncoded()))
+                .collect(Collectors.toSet());
+        return keys.size() + " CAs with the checksum " + Integer.toHexString(keys.hashCode());
+    }
+
     private List<String> openListeners() {
+        // ACLs may grant rights to anonymous clients on purpose. If only some listeners admit them, one was overlooked.
+        boolean welcomesAnonymous = access.isEnabled()
+                && security.listeners().values().stream().allMatch(ListenerSecuritySettings::allowsAnonymous);
         return security.listeners().keySet().stream()
-                .filter(name -> security.listener(name).isOpen())
+                .filter(name -> security.listener(name).isOpen() || (security.listener(name).allowsAnonymous() && !welcomesAnonymous))
                 .map(name -> name.toUpperCase(Locale.ROOT))
                 .toList();
     }
@@ -166,7 +192,7 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
                                 + nodesByValue(facts, key).entrySet().stream()
                                         .map(value -> "'" + value.getKey() + "' on " + value.getValue())
                                         .collect(Collectors.joining(", "))
-                                + "), so a client's rights depend on its broker; set the same value on all, and restart them"));
+                                + "), so a client's rights depend on its broker; make it the same on all, and restart those whose options change"));
     }
 
     private static Map<String, List<Integer>> nodesByValue(SortedMap<Integer, Map<String, String>> facts, String key) {

@@ -274,7 +274,7 @@ final class DelayedFetch {
     private @Nullable Result<FetchedRecords> result(PartitionRead read) {
         if (read.failure != null) {
             router.observer().onFetchError(read.failure.reason());
-            return router.failed(read.failure);
+            return new Result.Failed<>(read.failure);
         }
         if (read.found == null) {
             return null;

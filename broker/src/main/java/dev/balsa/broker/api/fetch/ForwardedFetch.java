@@ -227,7 +227,7 @@ final class ForwardedFetch {
     }
 
     private Response failed(Leader leader, Failure failure) {
-        return new Response(leader, Collections.nCopies(leader.indexes().size(), router.failed(failure)));
+        return new Response(leader, Collections.nCopies(leader.indexes().size(), new Result.Failed<>(failure)));
     }
 
     /** Every leader may exceed its share by one batch, so partitions that no longer fit are returned empty. */

@@ -337,7 +337,9 @@ public final class GroupApi {
                     .flatMap(Set::stream)
                     .forEach(partition -> names.add(topicName(partition.topicId())));
         }
-        if (!names.stream().allMatch(name -> name.isEmpty() || access.mayDescribeTopic(name))) {
+        names.remove("");
+        names.forEach(name -> access.logIfNotGranted(AclOperation.DESCRIBE, Resource.topic(name)));
+        if (!names.stream().allMatch(access::mayDescribeTopic)) {
             throw new FailureException(
                     ErrorReason.TOPIC_AUTHORIZATION_FAILED,
                     "group " + TopicName.quoted(group.name())

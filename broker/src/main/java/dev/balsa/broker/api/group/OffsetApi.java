@@ -371,6 +371,7 @@ public final class OffsetApi {
                                         AclOperation.READ,
                                         Resource.topic(offset.partition().topic())))
                                 .toList();
+                        offsets.forEach(offset -> access.logIfNotGranted(AclOperation.READ, Resource.topic(offset.partition().topic())));
                         reserve(context, offsets, POSITION_BYTES);
                         OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
                         List<PartitionPositions.Query> queries = offsets.stream()

@@ -226,7 +226,7 @@ final class WritePath {
             case ProduceOutcome.Appended appended -> new Result.Ok<>(appended);
             case ProduceOutcome.Rejected(Failure failure) -> {
                 shared.router().observer().onProduceError(failure.reason());
-                yield shared.router().failed(failure);
+                yield new Result.Failed<>(failure);
             }
         };
     }

@@ -150,7 +150,7 @@ public final class PartitionRouter {
         for (Q item : items) {
             CompletableFuture<Result<T>> result = new CompletableFuture<>();
             Consumer<T> succeed = value -> result.complete(new Result.Ok<>(value));
-            Consumer<Failure> fail = failure -> result.complete(failed(failure));
+            Consumer<Failure> fail = failure -> result.complete(new Result.Failed<>(failure));
             switch (targetOf.apply(item)) {
                 case Target.Local(PartitionReplica replica) -> local.handle(item, replica, succeed, fail);
                 case Target.Remote other -> {
@@ -184,10 +184,6 @@ public final class PartitionRouter {
             result.completeExceptionally(e);
         }
         return result;
-    }
-
-    public <T> Result<T> failed(Failure failure) {
-        return new Result.Failed<>(failure);
     }
 
     /** The local replica learns of a new term before the leadership table does. */

@@ -112,7 +112,8 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
         }
         if (address.isLoopback() && !address.isOnOwnHost()) {
             // Beside a listener for the network, this one may be meant for tools on each broker's machine.
-            boolean hasAlternative = all.stream().anyMatch(other -> !other.isPeer() && !other.isLoopback());
+            // A gRPC listener is no alternative for Kafka clients, which cannot work through one broker.
+            boolean hasAlternative = all.stream().anyMatch(other -> !other.isPeer() && !other.isLoopback() && (address.allowsLoadBalancer() || !other.allowsLoadBalancer()));
             return Optional.of(problem(address, !hasAlternative, cause + "; no other machine can reach it"));
         }
         if (!address.allowsLoadBalancer()) {

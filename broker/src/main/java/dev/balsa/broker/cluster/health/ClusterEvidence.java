@@ -215,7 +215,8 @@ record ClusterEvidence(
                 replicas.size(),
                 report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk(),
                 report == null ? List.of() : report.limits(),
-                report == null ? UNKNOWN : report.sizeBytes());
+                report == null ? UNKNOWN : report.sizeBytes(),
+ report == null ? List.of() : report.unreachablePeers());
     }
 
     private static Stream<PartitionHealth.Replica> replicasOn(BrokerRegistration broker, PartitionHealth partition) {

@@ -43,7 +43,8 @@ public record ClusterHealth(
             int replicas,
             BrokerReport.Disk disk,
             List<LimitUsage> limits,
-            long sizeBytes) {}
+            long sizeBytes,
+            List<Integer> unreachablePeers) {}
 
     /**
      * If true, every partition and coordinator serves requests, and every partition with three or more replicas
@@ -61,6 +62,7 @@ public record ClusterHealth(
                         .map(broker -> broker.registration().id())
                         .collect(Collectors.toSet()),
                 controller.quorum(),
-                partitions.stream().map(PartitionHealth::quorum).toList());
+                partitions.stream().map(PartitionHealth::quorum).toList(),
+ brokers.stream().collect(Collectors.toMap(broker -> broker.registration().id(), Broker::unreachablePeers)));
     }
 }

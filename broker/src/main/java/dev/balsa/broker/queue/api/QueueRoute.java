@@ -49,13 +49,13 @@ final class QueueRoute {
     private final Dispatcher brokers;
     private long version = -1;
     private long refreshedNanos;
-    private long allAvailableNanos;
+    private boolean hasOutage;
+    private long outageStartNanos;
 
     QueueRoute(DeliveryDependencies shared, QueueImage queue, String topic) {
         this.shared = shared;
         this.queue = queue;
         this.topic = topic;
-        allAvailableNanos = shared.clock().nanos();
         receipts = shared.receipts(queue.group());
         partitions = new Dispatcher(shared.clock(), shared.timer(), serial, this::giveBack);
         brokers = new Dispatcher(shared.clock(), shared.timer(), serial, this::giveBack);
@@ -205,11 +205,12 @@ final class QueueRoute {
         }
         partitions.setSources(led, elsewhere == null ? unavailable : elsewhere.notLeader());
         brokers.setSources(leaders, unavailable);
-        if (missing < 0) {
-            allAvailableNanos = nowNanos;
+        if (!hasOutage) {
+            outageStartNanos = nowNanos;
         }
+        hasOutage = missing >= 0;
         brokers.failIfEmpty(
-                nowNanos - allAvailableNanos < OUTAGE_NANOS
+                !hasOutage || nowNanos - outageStartNanos < OUTAGE_NANOS
                         ? null
                         : Failures.noLeader("this broker reaches no leader of " + new PartitionId(topic, missing)
                                 + ", and the other partitions have no available records"));

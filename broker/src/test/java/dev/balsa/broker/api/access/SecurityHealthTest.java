@@ -9,23 +9,30 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.broker.security.CertificateNames;
+import dev.balsa.broker.security.ListenerCertificates;
 import dev.balsa.broker.security.SecuritySettings;
+import dev.balsa.broker.security.TlsStatus;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.common.tls.Pem;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SecurityHealthTest {
     private static final String PEERS = "peer.ssl.certificate.location=c peer.ssl.key.location=k peer.ssl.ca.location=a ";
@@ -42,6 +49,8 @@ class SecurityHealthTest {
         assertWarns("peer.ssl.mode=require", SECURE + "peer.ssl.mode=prefer");
         assertWarns("all clients are anonymous", PEERS);
         assertWarns("listeners PLAINTEXT;", SECURE + "listeners=PLAINTEXT://localhost:1");
+        assertWarns("listeners SSL;", SECURE + "listeners=SSL://localhost:1 listener.name.ssl.ssl.client.auth=requested");
+        assertEquals("", warnings(true, SECURE.replace("=certificate", "=certificate,anonymous")));
         assertWarns("listeners HTTP;", SECURE + "http.listener=localhost:1 http.plaintext.enable=true");
         assertWarns("authorization.log.only=true", LOGINS);
         assertWarns("[2], one at a time, with authorization.enable=true", SECURE, SECURE + "authorization.log.only=true");
@@ -56,8 +65,21 @@ class SecurityHealthTest {
     @Test
     void warnsOfOptionsThatDiffer() throws Exception {
         assertWarns("super.users differs", SECURE, SECURE + "super.users=User:a");
+        assertWarns("ssl.client.auth of", SECURE, SECURE + "ssl.client.auth=required");
         assertWarns("rules of the listener GRPC differs", SECURE, SECURE + "ssl.principal.mapping.rules=DEFAULT");
         assertEquals("", warnings(true, SECURE + "super.users=User:a;User:b", SECURE + "super.users=User:b;User:a"));
+    }
+
+    @Test
+    void warnsOfANodeThatTrustsOtherClients(@TempDir Path directory) throws Exception {
+        SecurityHealth node = health(SECURE, new ArrayList<>());
+        SortedMap<Integer, Map<String, String>> facts = new TreeMap<>();
+        for (int id : List.of(1, 2)) {
+            var ca = Pem.read(CertificateAuthority.openOrCreate(directory.resolve("ca" + id)).certificateFile()).certificates();
+            var status = new TlsStatus("GRPC", new ListenerCertificates(ca, ca), Optional.empty());
+            facts.put(id, new SecurityHealth(node.security(), node.access(), () -> List.of(status)).facts());
+        }
+        assertTrue(SecurityHealth.compare(facts, true).toString().contains("content of ssl.ca.location"));
     }
 
     @Test
@@ -102,6 +124,6 @@ class SecurityHealthTest {
                 .read();
         return new SecurityHealth(
                 SecuritySettings.of(config, ListenerConfig.all(config, problems), problems),
-                new AccessControl.Settings(Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS))));
+                new AccessControl.Settings(Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS))), List::of);
     }
 }

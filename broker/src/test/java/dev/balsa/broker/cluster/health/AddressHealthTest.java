@@ -39,6 +39,14 @@ class AddressHealthTest {
         return problems.stream().map(problem -> (problem.isWarning() ? "W" : "E") + problem.brokerId()).collect(Collectors.joining(" "));
     }
 
+    @Test
+    void aReachableGrpcListenerDoesNotHelpKafkaClients() {
+        for (int id : List.of(1, 2)) {
+            register(id, "h" + id + ":9", listener(ListenerProtocol.GRPC, "h" + id + ":1"), listener(ListenerProtocol.KAFKA, "localhost:2"));
+        }
+        assertEquals("E1 E2", summary(AddressHealth.check(cluster.image())));
+    }
+
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             three hosts        | KAFKA | a:9 b:9 c:9             | a:1 b:1 c:1                 | ''
