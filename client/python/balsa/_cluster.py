@@ -22,6 +22,7 @@ log = logging.getLogger("balsa")
 
 _MAX_TIMEOUT = 86_400.0
 _RECONNECT_INTERVAL = 2.0
+_MAX_RECONNECT_INTERVAL = 30.0
 _MAX_BACKOFF = 1.0
 # With its id, stands for the address of a broker that lacks this client's listener.
 _UNLISTED = "broker "
@@ -68,6 +69,7 @@ class Cluster:
         self._leaders = Leaders()
         self._brokers: dict[int, str] = {}
         self._reconnected = -math.inf
+        self._reconnect_interval = _RECONNECT_INTERVAL
         self._closed = threading.Event()
         self._monitor = Monitor(self, self._transport, on_update)
         self._monitor.start()
@@ -162,9 +164,11 @@ class Cluster:
             cut_off = error is None or error.reason in ("NO_LEADER", "QUORUM_LOST", "NOT_LEADER", "NOT_COORDINATOR")
             if not (cut_off and self._current == endpoint and self.single_address):
                 return
-            if now < self._reconnected + _RECONNECT_INTERVAL:
+            if now < self._reconnected + self._reconnect_interval:
                 return
-            self._reconnected = now
+            lasting = now < self._reconnected + 2 * _MAX_RECONNECT_INTERVAL
+            longer = min(2 * self._reconnect_interval, _MAX_RECONNECT_INTERVAL)
+            self._reconnected, self._reconnect_interval = now, longer if lasting else _RECONNECT_INTERVAL
         self._transport.renew()
 
     def window(self, endpoint: str) -> TransferWindow:

@@ -29,7 +29,8 @@ class _Connection:
     # When it was opened, or last delivered something.
     heard: float
     calls: set[Call[Any]] = field(default_factory=set)
-    probing: bool = False
+    # Infinite while a probe is in flight.
+    next_probe: float = -math.inf
     # The following fields describe the time since heard.
     probed: float | None = None
     # When the broker first responded on another connection after that probe.
@@ -145,13 +146,13 @@ class Link:
     def _probe(self, connection: _Connection, now: float) -> None:
         def ended(outcome: bytes | AttemptError) -> None:
             with self._lock:
-                connection.probing = False
+                connection.next_probe = now + OVERDUE_AFTER
                 self._observe(connection, outcome)
 
         if connection.probed is None:
             connection.probed = now
-        if not connection.probing:
-            connection.probing = True
+        if now >= connection.next_probe:
+            connection.next_probe = math.inf
             connection.channel.probe(ended)
 
     def _check_control(self, control: _Connection, probed: float, now: float, anyone_heard: float) -> None:

@@ -12,6 +12,7 @@ from ._transport import Transport
 from ._window import MAX_FACTOR, REQUEST_TIMEOUT
 from .v1.group_pb2 import FindCoordinatorRequest, FindCoordinatorResponse
 from .v1.metadata_pb2 import GetMetadataResponse
+from .v1.queue_pb2 import ReceiveRequest
 from .v1.transaction_pb2 import FindTransactionCoordinatorRequest, FindTransactionCoordinatorResponse
 
 if TYPE_CHECKING:
@@ -149,6 +150,11 @@ class Monitor:
             self._cluster.progress.stalled([" ".join(subject)], call.endpoint)
         else:
             self._cluster.progress.stalled(partitions, call.endpoint)
+        if isinstance(call.request, ReceiveRequest):
+            # The response may be arriving. Discarding it would leave its records locked, and use up a delivery.
+            window = self._transport.window(call.endpoint)
+            if now < call.started + call.wait + max(window.allowance(call.request.max_bytes), 4 * window.latest):
+                return
         if self._cluster.moved_since(call.started, partitions):
             call.abandon("the leader has moved")
         elif subject and subject[0] in ("group", "transactional id"):
@@ -161,7 +167,8 @@ class Monitor:
             if call.done() or now < search.started + (1 if search.done() else 2) * OVERDUE_AFTER:
                 return
             search.cancel()
-        endpoint = self._cluster.after((search or call).endpoint, doubted)
+        # The broker that holds the call shows which term it relies on, and the others whether there is a later one.
+        endpoint = self._cluster.after(search.endpoint, doubted) if search else call.endpoint
         request = (
             FindCoordinatorRequest(group=name) if of_group else FindTransactionCoordinatorRequest(transactional_id=name)
         )

@@ -56,7 +56,8 @@ class Producer:
         batch_size: bytes at which a batch is sent without waiting. On a narrow link, batches are smaller.
         buffer_size: bytes of unacknowledged records at which send blocks. A record counts as its size plus 256.
         max_block: seconds that send waits for metadata and buffer space.
-        delivery_timeout: seconds from the creation of a batch until its records fail with TIMEOUT.
+        delivery_timeout: seconds from the creation of a batch until its records fail with TIMEOUT. On a slow link, a
+            first attempt that has begun gets the time to cross it, at most as long again.
         transactional_id: enables transactions. Keep it across restarts: a new producer fences the old one.
         transaction_timeout: seconds from the first write of a transaction until the coordinator aborts it.
         client_id: names this client in quotas, and in the rules and verdicts of a test cluster.

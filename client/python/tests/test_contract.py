@@ -8,7 +8,7 @@ from balsa._held_records import HeldRecords
 from balsa._queue_calls import QueueCalls
 from balsa.v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
 from balsa.v1.produce_pb2 import ProduceRequest, ProduceResponse
-from balsa.v1.queue_pb2 import ReceiveResponse
+from balsa.v1.queue_pb2 import ReceiveRequest, ReceiveResponse
 from simulation import BROKERS, A, B, C, Simulation
 
 logging.getLogger("balsa").addHandler(logging.NullHandler())
@@ -162,6 +162,22 @@ class RoutingTest(Simulation):
         self.run_for(3)
         self.assertFalse(any(each.forgotten for each in self.connections))
 
+    def test_leaves_a_coordinator_that_had_moved_before_the_call(self):
+        self.connect()
+        self.isolated, self.leaders = {A: self.leaders}, [(C, 2)]
+        call = self.commit()
+        self.run_for(2)
+        self.assertTrue(call.done())
+
+    def test_receive_gets_time_to_arrive_after_a_leader_has_moved(self):
+        self.connect()
+        request = ReceiveRequest(max_bytes=128 << 10)
+        self.isolated, self.leaders = {A: self.leaders}, [(C, 2)]
+        call = self.cluster.start(request, ReceiveResponse, partitions=self.partitions)
+        for done in False, True:
+            self.run_for(3)
+            self.assertEqual(done, call.done())
+
     def test_own_pause_is_no_failure_of_the_broker(self):
         self.connect()
         self.silent.add(A)
@@ -183,6 +199,8 @@ class RoutingTest(Simulation):
         self.isolated = {A: [("", 1)]}
         self.run_for(6)
         self.assertNotIn(first, self.connections)
+        self.run_for(120)
+        self.assertLess(self.opened, 12)
 
 
 class QueueTest(Simulation):
