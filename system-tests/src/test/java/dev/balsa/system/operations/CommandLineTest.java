@@ -257,7 +257,7 @@ class CommandLineTest {
 
     private void membership() {
         awaitHealth();
-        all("cluster rebalance --dry-run", "broker safe-to-stop 3 --wait 2m");
+        all("doctor", "cluster rebalance --dry-run", "broker safe-to-stop 3 --wait 2m");
         // The cluster may reject these, for example while an earlier change is in progress.
         for (String line : List.of(
                 "partition transfer-leader a 0",
