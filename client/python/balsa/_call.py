@@ -39,6 +39,7 @@ class Call(Generic[Response]):
         self.wait: float = (getattr(request, "max_wait_ms", 0) or getattr(request, "wait_ms", 0)) / 1000
         # Set by the link.
         self.size = 0
+        self.arrived = False
         self.timeout = 0.0
         self.transferred_before = 0
         self.release: Callable[[], object] | None = None

@@ -66,10 +66,10 @@ class Link:
 
     @property
     def in_doubt(self) -> bool:
-        return any(connection.probed is not None for connection in self._connections.values())
+        return any(connection.probed is not None for connection in self._all())
 
     def calls(self) -> list[Call[Any]]:
-        return [call for each in (*self._connections.values(), *self._retired) for call in each.calls]
+        return [call for each in self._all() for call in each.calls]
 
     def start(self, call: Call[Any], message: bytes, timeout: float, headers: object) -> None:
         """The window may shorten the timeout of a transfer."""
@@ -87,13 +87,15 @@ class Link:
 
     def check(self, now: float, anyone_heard: float) -> None:
         """Probes, and closes the connections that have failed. anyone_heard is the last response of any broker."""
-        for connection in (*self._connections.values(), *self._retired):
+        for connection in self._all():
             for call in [call for call in connection.calls if now >= call.started + call.timeout + OVERDUE_AFTER]:
                 error = AttemptError("DEADLINE_EXCEEDED", f"the request to {call.endpoint} timed out", False)
                 self._ended(connection, call, error)
-        for connection in [each for each in self._retired if not each.calls]:
-            self._retired.remove(connection)
-            connection.channel.close()
+        for connection in list(self._retired):
+            repeatable = all(call.repeatable for call in connection.calls)
+            if not connection.calls or (repeatable and self._is_dead(connection, now)):
+                self._retired.remove(connection)
+                _close(connection, "the connection has stopped delivering", "UNAVAILABLE")
         self._send_probes(now)
         control = self._connections.get(Traffic.CONTROL)
         if control and control.probed is not None:
@@ -107,7 +109,7 @@ class Link:
 
     def excuse(self, pause: float) -> None:
         """Discounts seconds in which this process did not run."""
-        for connection in self._connections.values():
+        for connection in self._all():
             if connection.probed is not None:
                 connection.probed += pause
                 connection.bypassed += pause
@@ -128,6 +130,9 @@ class Link:
         connections, self._retired = self._retired, []
         return [_close(connection, cause, reason) for connection in connections]
 
+    def _all(self) -> list[_Connection]:
+        return [*self._connections.values(), *self._retired]
+
     def _connection(self, traffic: Traffic, now: float, factor: float = 1) -> _Connection:
         if traffic not in self._connections:
             tcp_timeout = _TCP_TIMEOUT * max(1, factor / 2) if traffic is Traffic.DOWNLOAD else None
@@ -135,7 +140,7 @@ class Link:
         return self._connections[traffic]
 
     def _send_probes(self, now: float) -> None:
-        for connection in list(self._connections.values()):
+        for connection in self._all():
             quiet = now >= connection.heard + OVERDUE_AFTER
             overdue = quiet and any(call.is_overdue(now) for call in connection.calls)
             if overdue or connection.failed or connection.probed is not None:
@@ -148,6 +153,10 @@ class Link:
             with self._lock:
                 connection.next_probe = now + OVERDUE_AFTER
                 self._observe(connection, outcome)
+                if isinstance(outcome, bytes) and connection.heard < now + OVERDUE_AFTER:
+                    # The probe did not wait behind the earlier requests, so they wait at the broker.
+                    for call in connection.calls:
+                        call.arrived |= call.started < now
 
         if connection.probed is None:
             connection.probed = now
@@ -221,7 +230,7 @@ class Link:
         self.heard = connection.heard = time.monotonic()
         self.unreachable = connection.failed = connection.timed_out = False
         connection.probed, connection.bypassed = None, math.inf
-        for other in self._connections.values():
+        for other in self._all():
             if other.probed is not None:
                 other.bypassed = min(other.bypassed, self.heard)
 

@@ -201,7 +201,7 @@ class Sender:
         """Selects the oldest batches that the links have room for. Forwarded requests share a link."""
         used: dict[str, int] = defaultdict(int)
         for call, _ in self._calls:
-            used[call.endpoint] += call.size
+            used[call.endpoint] += 0 if call.arrived else call.size
         links = {leader: (self._cluster.via(leader), self._cluster.window(leader).size) for leader in ready}
         candidates = [(leader, queue) for leader in ready for queue in self._within_budget(leader, ready[leader], now)]
         selected: dict[str, list[SendQueue]] = defaultdict(list)

@@ -79,6 +79,8 @@ class Simulation(unittest.TestCase):
         self.leaders = [(A, 1)]
         # The brokers without peers, and the leaders that they believe in. They hold all requests but lookups.
         self.isolated = {}
+        # The partitions whose writes never commit.
+        self.stalled = set()
         # The bytes of records that the application has seen acknowledged or has read.
         self.done, self.served_by = 0, ""
         patch("time.monotonic", lambda: self.now).start()
@@ -163,6 +165,8 @@ class Simulation(unittest.TestCase):
         elif method == "Produce":
             self.served_by = broker
             writes = produce_pb2.ProduceRequest.FromString(message).writes
+            if any(write.target.partition in self.stalled for write in writes):
+                return None
             response = produce_pb2.ProduceResponse(results=[{} for _ in writes])
         elif method == "Fetch":
             self.served_by = broker

@@ -95,6 +95,10 @@ class EveryRole:
 class ProducerTest(EveryRole, Simulation):
     role = Simulation.produce
 
+    def test_write_that_waits_at_the_broker_leaves_the_link_to_others(self):
+        self.leaders, self.stalled, self.record_size = [(A, 1), (A, 1)], {0}, 200_000
+        self.assertTrue(self.begin())
+
     def test_expiring_backlog_still_fills_the_link(self):
         self.connect()
         self.produce(delivery_timeout=5)
@@ -161,6 +165,15 @@ class RoutingTest(Simulation):
         self.commit()
         self.run_for(3)
         self.assertFalse(any(each.forgotten for each in self.connections))
+
+    def test_replaced_connection_is_still_probed(self):
+        self.connect(single_address=True)
+        for connection in self.connections:
+            connection.forgotten = True
+        call = self.commit()
+        self.cluster._transport._links[A].renew()
+        self.run_for(4)
+        self.assertTrue(call.done())
 
     def test_leaves_a_coordinator_that_had_moved_before_the_call(self):
         self.connect()

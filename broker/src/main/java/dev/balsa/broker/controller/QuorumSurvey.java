@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -59,7 +59,7 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
 
     /** Groups the other brokers into those that reach each other, directly or on detours. */
     private List<Set<Integer>> componentsWithout(Collection<Integer> stopped) {
-        SortedSet<Integer> remaining = new TreeSet<>(alive);
+        NavigableSet<Integer> remaining = new TreeSet<>(alive);
         quorums().forEach(quorum -> remaining.addAll(quorum.inSync()));
         remaining.removeAll(stopped);
         List<Set<Integer>> components = new ArrayList<>();

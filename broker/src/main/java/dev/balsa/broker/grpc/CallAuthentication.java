@@ -59,7 +59,7 @@ final class CallAuthentication implements ServerInterceptor {
                 return connection.toBuilder().set(SESSION, session).set(CLIENT, clients.open(host)).build();
             }
 
-            /** @param connection null if it has never become ready */
+            // The attributes are null if the connection has never become ready.
             @Override
             public void transportTerminated(@Nullable Attributes connection) {
                 ListenerClients.Connection client = connection == null ? null : connection.get(CLIENT);

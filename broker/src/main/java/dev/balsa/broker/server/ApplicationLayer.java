@@ -248,7 +248,7 @@ record ApplicationLayer(
                 new ClientsApi(brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
                 access,
                 new Relay(peers.relay, memory),
-                new MaintenanceApi(controller, control.recovery, leaders, access));
+                new MaintenanceApi(controller, control.recovery, access));
         groupTypes.serve(peers.handlers);
         positions.serve(peers.handlers);
         api.relay().serve(peers.handlers, api);

@@ -95,7 +95,7 @@ final class PeerConnections {
                 controlChannels.abort(id);
             }
         });
-        context.resources().onClose("link monitor", monitor::close);
+        context.resources().onClose("link monitor", monitor);
         var _ = replication.peerTimer.scheduleWithFixedDelay(
                 monitor::tick, LinkMonitor.TICK_MS, LinkMonitor.TICK_MS, TimeUnit.MILLISECONDS);
     }

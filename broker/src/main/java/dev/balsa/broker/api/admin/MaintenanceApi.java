@@ -4,7 +4,6 @@ import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
-import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LostGroup;
@@ -35,15 +34,13 @@ public final class MaintenanceApi {
 
     private final ControllerRouter controller;
     private final ClusterRecovery recovery;
-    private final LeaderLookup lookup;
     private final AccessControl accessControl;
 
     public MaintenanceApi(
-            ControllerRouter controller, ClusterRecovery recovery, LeaderLookup lookup, AccessControl accessControl) {
+            ControllerRouter controller, ClusterRecovery recovery, AccessControl accessControl) {
         this.accessControl = accessControl;
         this.controller = controller;
         this.recovery = recovery;
-        this.lookup = lookup;
     }
 
     /** Reads the cluster's feature level linearizably. */
