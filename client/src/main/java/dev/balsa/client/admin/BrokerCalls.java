@@ -183,7 +183,9 @@ final class BrokerCalls implements AutoCloseable {
                         throw new RejectedException(last, ambiguous);
                     }
                     ambiguous |= !failed.neverSent;
-                    network.tryAnotherBrokerAt(endpoint);
+                    if (last.isUnavailable()) {
+                        network.tryAnotherBrokerAt(endpoint);
+                    }
                     deprioritize(endpoint);
                 }
                 if (System.nanoTime() - deadlineNanos > 0) {

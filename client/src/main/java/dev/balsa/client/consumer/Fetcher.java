@@ -187,7 +187,7 @@ final class Fetcher {
         if (context.calls().connection(call.route()).isReceiving()) {
             return nowMs + Connection.OVERDUE_MS;
         }
-        context.refresher().deprioritize(call.endpoint(), nowMs);
+        context.refresher().deprioritize(call.route().endpoint(), nowMs);
         context.refresher().requestUpdate(nowMs);
         FetchSession session = call.session();
         boolean hasFollower = false;
@@ -229,7 +229,7 @@ final class Fetcher {
         } else if (outcome instanceof Outcome.Failed<FetchResult> failed) {
             BrokerFailure failure = failed.failure();
             if (failure.isTransport()) {
-                context.refresher().deprioritize(call.endpoint(), nowMs);
+                context.refresher().deprioritize(call.route().endpoint(), nowMs);
             }
             // An eviction says nothing about the partitions, so the full request follows at once.
             if (failure.reason() != Reason.REASON_FETCH_SESSION_NOT_FOUND || !call.isIncremental()) {

@@ -135,7 +135,8 @@ final class BrokerMonitor {
     }
 
     void reconnect() {
-        connections.forEach(Connection::reconnect);
+        // A response on a new channel would hide the silence of the old one.
+        connections.stream().filter(connection -> !connection.isProbing()).forEach(Connection::reconnect);
     }
 
     void close() {

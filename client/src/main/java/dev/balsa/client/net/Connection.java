@@ -106,17 +106,12 @@ public final class Connection {
 
     /** Returns the milliseconds to allow for sending a request, whose progress gRPC does not reveal. */
     public long uploadTimeMs(long sizeBytes) {
-        return (UPLOAD_MS_PER_WINDOW * sizeBytes / window.bytes()) << doublings.get();
+        return UPLOAD_MS_PER_WINDOW * sizeBytes / window.bytes();
     }
 
     /** Returns whether the call's channel has been replaced, so that probes no longer cover it. */
     public static boolean isRetired(ClientCall<?, ?> call) {
         return call instanceof MonitoredCall<?, ?> monitored && monitored.isRetired();
-    }
-
-    /** Returns the milliseconds of silence after which a call on a replaced channel is abandoned. */
-    public long retiredTimeoutMs() {
-        return OVERDUE_MS + (SILENCE_LIMIT_MS << doublings.get());
     }
 
     /** Returns whether a response is arriving, however slowly. */
@@ -154,7 +149,7 @@ public final class Connection {
     }
 
     /** Makes the next call open a new channel. Calls in flight continue. */
-    void reconnect() {
+    public void reconnect() {
         ManagedChannel old = takeChannel();
         if (old != null) {
             old.shutdown();

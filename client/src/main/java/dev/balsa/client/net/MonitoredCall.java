@@ -118,9 +118,7 @@ final class MonitoredCall<Q, R> extends ForwardingClientCall<Q, R> {
 
     void checkTimeout(long nowMs) {
         long silentMs = nowMs - (lastByteAtMs == Ticker.NEVER ? sentAtMs : Math.max(sentAtMs, lastByteAtMs));
-        boolean hasExpired = (profile.isDownload() && silentMs > timeoutMs)
-                || (isRetired() && silentMs >= profile.waitMs() + connection.retiredTimeoutMs() + probeDelayMs());
-        if (hasExpired && abortedWith == null) {
+        if (profile.isDownload() && silentMs > timeoutMs && abortedWith == null) {
             String message = "no response from " + connection.endpoint() + " for " + silentMs + " ms";
             abortedWith = Status.DEADLINE_EXCEEDED.withDescription(message);
             connection.window().onTimeout();

@@ -393,6 +393,7 @@ final class BrokerSender implements ProduceStream.Listener {
         long silentMs = nowMs - lastActivityMs;
         if (silentMs >= Connection.OVERDUE_MS) {
             connection.onOverdue(oldestBytes);
+            context.refresher().deprioritize(connection.endpoint(), nowMs);
             context.refresher().deprioritize(endpoint, nowMs);
             context.refresher().requestUpdate(nowMs);
         }
@@ -403,10 +404,8 @@ final class BrokerSender implements ProduceStream.Listener {
         }
         long sinceMs = oldest == null ? lastActivityMs : Math.max(oldest.sentAtMs(), oldestSinceMs);
         long timeoutMs = context.settings().requestTimeoutMs();
-        if (stream.isRetired()) {
-            timeoutMs = Math.min(timeoutMs, connection.retiredTimeoutMs());
-        }
         if (nowMs - sinceMs >= timeoutMs + connection.uploadTimeMs(oldestBytes)) {
+            connection.onTimeout();
             abortStream("no response from " + endpoint + " within " + timeoutMs + " ms", nowMs);
         }
     }
@@ -421,7 +420,7 @@ final class BrokerSender implements ProduceStream.Listener {
             return;
         }
         silent.cancel(cause);
-        silent.connection().onTimeout();
+        silent.connection().reconnect();
         reset(BrokerFailure.ofClient(Status.Code.DEADLINE_EXCEEDED, cause), nowMs);
     }
 

@@ -186,6 +186,9 @@ final class QueueCalls implements AutoCloseable {
                 throw new InterruptedClientException("interrupted while waiting for " + endpoint, interrupted);
             }
             BrokerFailure failure = BrokerFailure.of(e);
+            if (failure.isUnavailable()) {
+                network.tryAnotherBrokerAt(endpoint);
+            }
             // The lack of progress began with the call.
             stalls.onStalled(subject, endpoint, failure, sentAtMs);
             stalls.onStalled(subject, endpoint, failure, ClientClock.SYSTEM.nowMs());

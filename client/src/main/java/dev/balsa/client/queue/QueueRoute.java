@@ -69,7 +69,6 @@ final class QueueRoute {
     }
 
     void avoid(String endpoint) {
-        network.tryAnotherBrokerAt(endpoint);
         List<String> others = others(endpoint);
         replace(endpoint, others.isEmpty() ? endpoint : others.get(0));
     }

@@ -129,10 +129,10 @@ class ClientContractTest {
     }
 
     @Test
-    void probesOnANewChannelDoNotCoverTheOldOne() {
+    void reconnectLeavesCallsTheirTimeout() {
         fetch(FETCH);
         channels.get("a").reconnect();
-        failsAfter(2_500);
+        failsAfter(30_100);
     }
 
     @Test
@@ -177,7 +177,7 @@ class ClientContractTest {
         start(ProduceServiceGrpc.getProduceMethod(), ProduceRequest.newBuilder().addWrites(write).build());
         wire.forgetConnections();
         failsAfter(2_500 + 8 * 4_000);
-        assertEquals(128_000, channels.get("a").uploadTimeMs(1 << 20));
+        assertEquals(64_000, channels.get("a").uploadTimeMs(1 << 20));
     }
 
     @Test
