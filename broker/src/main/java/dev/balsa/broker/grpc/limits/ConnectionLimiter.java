@@ -98,9 +98,6 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             connections.closed(throttle.connection());
         });
         client.pipeline().addLast(connections.progressOf(throttle.connection()), throttle);
-        if (LongLinkWindow.suits(client)) {
-            client.pipeline().addLast(new LongLinkWindow(connections.inbound()));
-        }
         ctx.fireChannelRead(client);
     }
 
