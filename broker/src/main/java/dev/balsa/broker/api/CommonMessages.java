@@ -3,7 +3,7 @@ package dev.balsa.broker.api;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
@@ -79,7 +79,7 @@ public final class CommonMessages {
                 .setRetryAfterMs(failure.retryAfterMs())
                 .setDefinitelyNotWritten(failure.definitelyNotWritten())
                 .putAllMetadata(failure.metadata());
-        LeaderAddress leader = failure.leader();
+        LeaderAndEpoch leader = failure.leader();
         if (leader != null) {
             error.setLeader(toHint(leader));
         }
@@ -98,7 +98,7 @@ public final class CommonMessages {
                 error.getMessage(),
                 error.getDefinitelyNotWritten() && reason.isDefinite(),
                 error.hasLeader()
-                        ? new LeaderAddress(hint.getLeaderId(), hint.getLeaderEpoch())
+                        ? new LeaderAndEpoch(hint.getLeaderId(), hint.getLeaderEpoch())
                         : null,
                 error.getRetryAfterMs(),
                 error.getMetadataMap());
@@ -110,7 +110,7 @@ public final class CommonMessages {
     }
 
     /** The hint has no address yet, since that depends on the listener through which it leaves. */
-    public static LeaderHint toHint(LeaderAddress leader) {
+    public static LeaderHint toHint(LeaderAndEpoch leader) {
         return LeaderHint.newBuilder()
                 .setLeaderId(leader.leaderId())
                 .setLeaderEpoch(leader.leaderEpoch())

@@ -5,7 +5,7 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
@@ -234,7 +234,7 @@ final class BackupCut {
             byLeader.computeIfAbsent(broker.leaderOf(partition.id()), _ -> new ArrayList<>())
                     .add(partition);
         }
-        List<PartitionAssignment> leaderless = byLeader.get(LeaderAddress.UNKNOWN_ID);
+        List<PartitionAssignment> leaderless = byLeader.get(LeaderAndEpoch.UNKNOWN_ID);
         if (leaderless != null) {
             return retry(
                     step,

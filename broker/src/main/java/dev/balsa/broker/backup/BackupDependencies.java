@@ -5,7 +5,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -48,11 +48,11 @@ public record BackupDependencies(
                 .thenAccept(_ -> {});
     }
 
-    /** Returns {@link LeaderAddress#UNKNOWN_ID} if the partition has no known leader. */
+    /** Returns {@link LeaderAndEpoch#UNKNOWN_ID} if the partition has no known leader. */
     int leaderOf(PartitionId partition) {
         return leaders.find(partition) instanceof LeaderLookup.Route.Known known
                 ? known.leader().leaderId()
-                : LeaderAddress.UNKNOWN_ID;
+                : LeaderAndEpoch.UNKNOWN_ID;
     }
 
     /** On the monotonic clock. */

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -30,7 +30,7 @@ record ListedSegments(List<NeededObject> objects, long localStartOffset, long up
     static CompletableFuture<ListedSegments> ofLeader(BackupDependencies broker, PartitionAssignment partition) {
         Failure leaderless = Failures.noLeader(partition.id() + " has no leader; see `balsa cluster health`");
         int leaderId = broker.leaderOf(partition.id());
-        return leaderId == LeaderAddress.UNKNOWN_ID
+        return leaderId == LeaderAndEpoch.UNKNOWN_ID
                 ? Futures.failed(leaderless)
                 : of(broker, partition, leaderId)
                         .thenCompose(listed -> listed.uploadFloor == 0

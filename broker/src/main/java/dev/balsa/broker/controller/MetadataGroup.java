@@ -2,7 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
@@ -222,11 +222,11 @@ public final class MetadataGroup implements Controller {
             BrokerRegistration broker = runtime.state().broker(leaderId);
             if (broker == null) {
                 return Failure.of(ErrorReason.NO_LEADER, "the active controller has not registered yet; retry shortly")
-                        .withLeader(LeaderAddress.UNKNOWN)
+                        .withLeader(LeaderAndEpoch.UNKNOWN)
                         .withRetryAfterMs(200);
             }
             return Failure.of(ErrorReason.NOT_LEADER, "the active controller is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, term));
+                    .withLeader(new LeaderAndEpoch(leaderId, term));
         }
 
         @Override

@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.replication.statemachine.CachedState;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
@@ -26,7 +26,7 @@ public abstract class Coordinator {
     public record View(int term, int leaderId, boolean leads) {
         public static View of(RaftStatus status) {
             ReplicaId leader = status.leader();
-            int leaderId = leader == null ? LeaderAddress.UNKNOWN_ID : leader.brokerId();
+            int leaderId = leader == null ? LeaderAndEpoch.UNKNOWN_ID : leader.brokerId();
             return new View(status.term(), leaderId, status.role() == Role.LEADER);
         }
     }
@@ -42,7 +42,7 @@ public abstract class Coordinator {
     private final int partition;
     private final CachedState<?, ?> store;
     private final LeaderListener leadership;
-    private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
+    private volatile View view = new View(0, LeaderAndEpoch.UNKNOWN_ID, false);
 
     protected Coordinator(int partition, RaftGroup group, LeaderListener leadership, CachedState<?, ?> store) {
         this.store = store;

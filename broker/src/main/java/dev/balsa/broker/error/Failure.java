@@ -23,7 +23,7 @@ public record Failure(
         ErrorReason reason,
         String message,
         boolean definitelyNotWritten,
-        @Nullable LeaderAddress leader,
+        @Nullable LeaderAndEpoch leader,
         long retryAfterMs,
         Map<String, String> metadata,
         List<RecordErrors> recordErrors) {
@@ -41,7 +41,7 @@ public record Failure(
             ErrorReason reason,
             String message,
             boolean definitelyNotWritten,
-            @Nullable LeaderAddress leader,
+            @Nullable LeaderAndEpoch leader,
             long retryAfterMs,
             Map<String, String> metadata) {
         this(reason, message, definitelyNotWritten, leader, retryAfterMs, metadata, List.of());
@@ -51,7 +51,7 @@ public record Failure(
         return new Failure(reason, message, reason.isDefinite(), null, 0, Map.of());
     }
 
-    public Failure withLeader(LeaderAddress address) {
+    public Failure withLeader(LeaderAndEpoch address) {
         return new Failure(reason, message, definitelyNotWritten, address, retryAfterMs, metadata, recordErrors);
     }
 

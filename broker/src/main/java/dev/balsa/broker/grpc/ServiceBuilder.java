@@ -6,7 +6,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -59,7 +59,7 @@ final class ServiceBuilder {
             if (brokerId != identity.brokerId()) {
                 throw new RedirectException(Failures.invalid("this is broker " + identity.brokerId()
                                 + "; send the request to broker " + brokerId + ", or allow forwarding")
-                        .withLeader(new LeaderAddress(brokerId, 0)));
+                        .withLeader(new LeaderAndEpoch(brokerId, 0)));
             }
             return handler.handle(call, request);
         });

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 
 /**
  * A replica's last published state, for routing and display. May be stale; the event loop rechecks every request.
@@ -13,5 +13,5 @@ import dev.balsa.broker.error.LeaderAddress;
  */
 public record ReplicaView(
         int term, int leaderId, boolean leads, long logStartOffset, long highWatermark, boolean startsLate) {
-    static final ReplicaView INITIAL = new ReplicaView(0, LeaderAddress.UNKNOWN_ID, false, 0, 0, false);
+    static final ReplicaView INITIAL = new ReplicaView(0, LeaderAndEpoch.UNKNOWN_ID, false, 0, 0, false);
 }

@@ -19,7 +19,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 class FrontEndTest implements LeaderLookup {
     private static final PartitionId LOCAL = new PartitionId("orders", 0);
     private static final PartitionId REMOTE = new PartitionId("logs", 0);
-    private static final LeaderAddress REMOTE_LEADER = new LeaderAddress(2, 5);
+    private static final LeaderAndEpoch REMOTE_LEADER = new LeaderAndEpoch(2, 5);
 
     private final ReplicaFixture world = new ReplicaFixture();
     private final ClientMemory budgets = ClientMemory.withDefaults();

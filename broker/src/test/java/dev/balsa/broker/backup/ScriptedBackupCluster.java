@@ -14,7 +14,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.grpc.GrpcPeerCalls;
 import dev.balsa.broker.grpc.PeerServices;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -188,7 +188,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, ObjectSto
 
     @Override
     public Route find(PartitionId partition) {
-        return new Route.Known(RaftGroupId.METADATA, new LeaderAddress(1, 1));
+        return new Route.Known(RaftGroupId.METADATA, new LeaderAndEpoch(1, 1));
     }
 
     private CompletableFuture<AdvanceCutResponse> advance(AdvanceCutRequest request) {

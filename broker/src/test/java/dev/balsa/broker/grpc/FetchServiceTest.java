@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
@@ -77,7 +77,7 @@ class FetchServiceTest {
             RecordedCall<FetchRequest, FetchResponse> two = new RecordedCall<>();
             append(small.world, Batches.plain("a"));
             append(small.world, Batches.plain("b"));
-            small.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+            small.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
             Recorder second = new Recorder();
             small.other(2, second);
             FetchServiceGrpc.newStub(small.channel)
@@ -387,7 +387,7 @@ class FetchServiceTest {
     private Recorder otherLeader() throws IOException {
         Recorder second = new Recorder();
         rpc.other(2, second);
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         return second;
     }
 
@@ -410,7 +410,7 @@ class FetchServiceTest {
     void offsetsAreListed() throws IOException {
         Recorder second = new Recorder();
         rpc.other(2, second);
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         append(Batches.plain("a", "b"));
         RecordedCall<ListOffsetsRequest, ListOffsetsResponse> call = new RecordedCall<>();
         FetchServiceGrpc.newStub(rpc.channel)

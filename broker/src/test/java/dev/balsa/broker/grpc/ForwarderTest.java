@@ -10,7 +10,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.security.ClientIdentity;
 import dev.balsa.broker.testing.TestContext;
@@ -29,7 +29,7 @@ class ForwarderTest implements PeerCalls {
     private static final DeleteTopicRequest FORWARDED =
             REQUEST.toBuilder().setNoForward(true).build();
     private static final Failure REDIRECT =
-            Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, 1));
+            Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAndEpoch(2, 1));
 
     private final Forwarder forwarder = new Forwarder(this);
     private final TestContext client = new TestContext();

@@ -15,7 +15,7 @@ import dev.balsa.broker.api.produce.WriteValidation;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -119,14 +119,14 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                         addresses,
                         peers,
                         Runnable::run));
-        routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
+        routes.put(id("orders", 0), known(1, LeaderAndEpoch.UNKNOWN));
     }
 
     static PartitionId id(String topic, int partition) {
         return new PartitionId(topic, partition);
     }
 
-    static Route known(long group, LeaderAddress leader) {
+    static Route known(long group, LeaderAndEpoch leader) {
         return new Route.Known(new RaftGroupId(group), leader);
     }
 

@@ -13,7 +13,7 @@ import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.peer.PeerCallException;
 import dev.balsa.broker.peer.PeerCallException.Kind;
 import dev.balsa.broker.peer.PeerHandlers;
@@ -70,7 +70,7 @@ class GrpcPeerCallsTest {
         assertEquals(TIMEOUT_NANOS, served.getFirst().timeoutNanos());
 
         var redirect = new RedirectException(
-                Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAddress(2, 1)));
+                Failure.of(ErrorReason.NOT_LEADER, "redirect").withLeader(new LeaderAndEpoch(2, 1)));
         response = CompletableFuture.failedFuture(redirect);
         assertSame(redirect, ping(1).exceptionNow());
         assertEquals(List.of(), network.channels);

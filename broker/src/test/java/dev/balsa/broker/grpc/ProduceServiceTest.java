@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -270,9 +270,9 @@ class ProduceServiceTest {
         Recorder third = new Recorder();
         rpc.other(2, second);
         rpc.other(3, third);
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
-        rpc.routes.put(GrpcFixture.id("logs", 1), GrpcFixture.known(11, new LeaderAddress(3, 5)));
-        rpc.routes.put(GrpcFixture.id("logs", 2), GrpcFixture.known(12, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 1), GrpcFixture.known(11, new LeaderAndEpoch(3, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 2), GrpcFixture.known(12, new LeaderAndEpoch(2, 5)));
         RecordedCall<ProduceRequest, ProduceResponse> call = send(ProduceRequest.newBuilder()
                 .setAcks(AckLevel.ACK_LEVEL_LEADER)
                 .addWrites(to("logs", 0))
@@ -299,7 +299,7 @@ class ProduceServiceTest {
 
     @Test
     void secondHopIsRejectedWithTheLeader() {
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         RecordedCall<ProduceRequest, ProduceResponse> call = send(ProduceRequest.newBuilder()
                 .setNoForward(true)
                 .addWrites(to("logs", 0))
@@ -320,7 +320,7 @@ class ProduceServiceTest {
                 client.onError(Status.UNAVAILABLE.asRuntimeException());
             }
         });
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         PartitionError error = send(ProduceRequest.newBuilder()
                         .addWrites(to("logs", 0))
                         .build())
@@ -339,7 +339,7 @@ class ProduceServiceTest {
                 client.onError(GrpcErrors.toException(Failure.of(ErrorReason.THROTTLED, "over budget")));
             }
         });
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         PartitionError error = send(ProduceRequest.newBuilder()
                         .addWrites(to("logs", 0))
                         .build())
@@ -354,7 +354,7 @@ class ProduceServiceTest {
     void newerLocalTermOverridesTheLeadershipTable() throws IOException {
         Recorder third = new Recorder();
         rpc.other(3, third);
-        rpc.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAddress(2, 1)));
+        rpc.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAndEpoch(2, 1)));
         world.group.follow(2, 3);
         send(ProduceRequest.newBuilder().addWrites(to("orders", 0)).build());
         assertEquals(1, third.requests.size());

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.testing.Batches;
@@ -143,7 +143,7 @@ class SubscriptionTest {
 
     @Test
     void subscriptionFailsIfItCannotBeServed() {
-        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAddress(2, 5)));
+        rpc.routes.put(GrpcFixture.id("logs", 0), GrpcFixture.known(10, new LeaderAndEpoch(2, 5)));
         SubscribeRequest.Builder elsewhere =
                 request().setTarget(GrpcFixture.TARGET.toBuilder().setTopic("logs"));
         subscribe(elsewhere).error(Status.Code.UNAVAILABLE, "NO_LEADER");

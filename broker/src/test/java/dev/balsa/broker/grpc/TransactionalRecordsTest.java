@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -77,7 +77,7 @@ class TransactionalRecordsTest {
         world.group.leadReady(1);
         world.group.confirmsReads(true);
         follower.other(2, leader.channel);
-        follower.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAddress(2, 1)));
+        follower.routes.put(GrpcFixture.id("orders", 0), GrpcFixture.known(1, new LeaderAndEpoch(2, 1)));
     }
 
     @AfterEach

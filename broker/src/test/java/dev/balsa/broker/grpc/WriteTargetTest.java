@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.routing.LeaderLookup;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AckLevel;
@@ -39,7 +39,7 @@ class WriteTargetTest {
     void lead() throws IOException {
         rpc = new GrpcFixture();
         rpc.world.group.leadReady(1);
-        rpc.routes.put(GrpcFixture.id("orders", 1), GrpcFixture.known(2, LeaderAddress.UNKNOWN));
+        rpc.routes.put(GrpcFixture.id("orders", 1), GrpcFixture.known(2, LeaderAndEpoch.UNKNOWN));
         rpc.routes.put(GrpcFixture.id("orders", Integer.MAX_VALUE), new LeaderLookup.Route.UnknownPartition(3));
     }
 

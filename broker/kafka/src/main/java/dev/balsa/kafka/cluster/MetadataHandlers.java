@@ -5,7 +5,7 @@ import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -117,7 +117,7 @@ public final class MetadataHandlers {
 
     private static IntStream leaders(MetadataResponseTopic topic) {
         return topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
-                ? IntStream.of(LeaderAddress.UNKNOWN_ID)
+                ? IntStream.of(LeaderAndEpoch.UNKNOWN_ID)
                 : topic.partitions().stream().mapToInt(MetadataResponsePartition::leaderId);
     }
 
@@ -229,7 +229,7 @@ public final class MetadataHandlers {
     /** @param live gains the in-sync replicas, which the controller may not have reported as alive yet */
     static MetadataResponsePartition describe(
             MetadataApi metadata, PartitionImage partition, Set<Integer> listening, Set<Integer> live) {
-        LeaderAddress leader = metadata.leader(partition);
+        LeaderAndEpoch leader = metadata.leader(partition);
         var described = new MetadataResponsePartition()
                 .setPartitionIndex(partition.partition())
                 .setLeaderEpoch(leader.leaderEpoch());
@@ -237,7 +237,7 @@ public final class MetadataHandlers {
             live.add(leader.leaderId());
             described.setLeaderId(leader.leaderId());
         } else {
-            described.setLeaderId(LeaderAddress.UNKNOWN_ID).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+            described.setLeaderId(LeaderAndEpoch.UNKNOWN_ID).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
         }
         List<Integer> inSync = metadata.inSync(partition);
         live.addAll(inSync);

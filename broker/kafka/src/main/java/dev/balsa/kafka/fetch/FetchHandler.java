@@ -5,7 +5,7 @@ import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -224,7 +224,7 @@ public final class FetchHandler {
     private void describe(Failure failure, FetchApi.Partition partition, PartitionData result) {
         hasErrors = true;
         Errors error = KafkaErrors.fetch(failure, partition.offset());
-        LeaderAddress leader = failure.leader();
+        LeaderAndEpoch leader = failure.leader();
         if (failure.reason() == ErrorReason.UNKNOWN_TOPIC
                 && partition.topicId() != null
                 && !KafkaErrors.isInjected(failure)) {

@@ -3,7 +3,7 @@ package dev.balsa.kafka.produce;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.produce.Acks;
@@ -178,7 +178,7 @@ public final class ProduceHandler {
             // Without a log start offset, the Java producer repeats the batch instead of raising its epoch.
             result.setLogStartOffset(0);
         }
-        LeaderAddress leader = failure.leader();
+        LeaderAndEpoch leader = failure.leader();
         if (error == Errors.NOT_LEADER_OR_FOLLOWER
                 && leader != null
                 && request.version() >= FIRST_VERSION_WITH_LEADER_HINT) {

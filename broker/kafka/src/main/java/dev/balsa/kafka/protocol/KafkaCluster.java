@@ -2,7 +2,7 @@ package dev.balsa.kafka.protocol;
 
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.config.ListenerProtocol;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
@@ -51,12 +51,12 @@ public record KafkaCluster(MetadataApi metadata, String listener) {
     }
 
     /** Returns the last known leader, which is unknown for a partition that does not exist. */
-    public LeaderAddress leader(PartitionId partition) {
+    public LeaderAndEpoch leader(PartitionId partition) {
         TopicImage topic = topic(partition.topic());
         return topic == null
                         || partition.partition() < 0
                         || partition.partition() >= topic.partitions().size()
-                ? LeaderAddress.UNKNOWN
+                ? LeaderAndEpoch.UNKNOWN
                 : metadata.leader(topic.partitions().get(partition.partition()));
     }
 }

@@ -1,7 +1,7 @@
 package dev.balsa.kafka.share;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.queue.api.ShareFetchApi;
 import dev.balsa.broker.queue.api.ShareFetchApi.Outcome;
 import dev.balsa.broker.queue.api.ShareSessions;
@@ -30,7 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Builds one response to ShareFetch or ShareAcknowledge. */
 final class ShareResponses {
-    private static final LeaderAddress NO_HINT = new LeaderAddress(-1, -1);
+    private static final LeaderAndEpoch NO_HINT = new LeaderAndEpoch(-1, -1);
 
     private final KafkaCluster cluster;
     private final Set<Node> leaders = new LinkedHashSet<>();
@@ -105,7 +105,7 @@ final class ShareResponses {
         if (failure != null) {
             result.setErrorCode(partitionError(failure, KafkaErrors::read).code())
                     .setErrorMessage(failure.message());
-            LeaderAddress leader = hint(failure);
+            LeaderAndEpoch leader = hint(failure);
             result.currentLeader().setLeaderId(leader.leaderId()).setLeaderEpoch(leader.leaderEpoch());
         }
         return result;
@@ -117,15 +117,15 @@ final class ShareResponses {
         Failure failure = outcome.ackFailure();
         if (failure != null) {
             result.setErrorCode(partitionError(failure, KafkaErrors::of).code()).setErrorMessage(failure.message());
-            LeaderAddress leader = hint(failure);
+            LeaderAndEpoch leader = hint(failure);
             result.currentLeader().setLeaderId(leader.leaderId()).setLeaderEpoch(leader.leaderEpoch());
         }
         return result;
     }
 
     /** The schema's default names broker 0, with which the Java consumer would keep its outdated leader. */
-    private LeaderAddress hint(Failure failure) {
-        LeaderAddress leader = Objects.requireNonNullElse(failure.leader(), NO_HINT);
+    private LeaderAndEpoch hint(Failure failure) {
+        LeaderAndEpoch leader = Objects.requireNonNullElse(failure.leader(), NO_HINT);
         Optional<Node> node = cluster.node(leader.leaderId());
         node.ifPresent(leaders::add);
         return node.isPresent() ? leader : NO_HINT;

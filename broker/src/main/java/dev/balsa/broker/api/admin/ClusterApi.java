@@ -9,7 +9,7 @@ import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -210,7 +210,7 @@ public final class ClusterApi {
                 .setTerm(raft.term())
                 .setLeaderId(
                         raft.leader() == null
-                                ? LeaderAddress.UNKNOWN_ID
+                                ? LeaderAndEpoch.UNKNOWN_ID
                                 : raft.leader().brokerId())
                 .setFirstIndex(raft.baseIndex() + 1)
                 .setLastIndex(raft.lastIndex())

@@ -12,7 +12,7 @@ import dev.balsa.broker.cluster.recovery.RecoveryStep;
 import dev.balsa.broker.cluster.recovery.Survivor;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.security.access.AclOperation;
@@ -88,7 +88,7 @@ public final class MaintenanceApi {
     private RedirectException redirect(int brokerId) {
         String message = "broker " + brokerId + " has newer metadata; send the request there";
         return new RedirectException(Failure.of(ErrorReason.NO_LEADER, message)
-                .withLeader(new LeaderAddress(brokerId, 0)));
+                .withLeader(new LeaderAndEpoch(brokerId, 0)));
     }
 
     private static GetFeaturesResponse features(MetadataImage image) {

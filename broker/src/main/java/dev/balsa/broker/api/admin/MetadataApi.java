@@ -12,7 +12,7 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -196,8 +196,8 @@ public final class MetadataApi {
         return leaders.leader(RaftGroupId.METADATA).leaderId();
     }
 
-    /** Returns the last known leader of a partition; see {@link LeaderAddress#isKnown}. */
-    public LeaderAddress leader(PartitionImage partition) {
+    /** Returns the last known leader of a partition; see {@link LeaderAndEpoch#isKnown}. */
+    public LeaderAndEpoch leader(PartitionImage partition) {
         return leaders.leader(partition.group());
     }
 

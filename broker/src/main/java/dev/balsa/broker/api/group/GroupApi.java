@@ -19,7 +19,7 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.replication.statemachine.CachedTable;
@@ -68,7 +68,7 @@ public final class GroupApi {
     private static final int LISTING_BYTES = 400;
 
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
-    public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
+    public record Description(Group group, LeaderAndEpoch coordinator, Map<String, Long> sinceHeartbeatMs) {
         /** The members, sorted by id. */
         public List<Member> members() {
             List<Member> members = new ArrayList<>();

@@ -13,7 +13,7 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.Ids;
@@ -184,7 +184,7 @@ public final class ControllerPeers implements ControllerLink {
     /** Calls a method on the active controller. The request must be safe to repeat. */
     public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
         Set<Integer> candidates = new LinkedHashSet<>();
-        LeaderAddress known = leaders.leader(RaftGroupId.METADATA);
+        LeaderAndEpoch known = leaders.leader(RaftGroupId.METADATA);
         if (known.isKnown()) {
             candidates.add(known.leaderId());
         }

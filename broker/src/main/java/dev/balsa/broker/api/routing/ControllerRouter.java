@@ -7,7 +7,7 @@ import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
@@ -53,7 +53,7 @@ public final class ControllerRouter {
     }
 
     private <T> CompletableFuture<T> route(Supplier<CompletableFuture<T>> local) {
-        LeaderAddress leader = leaders.leader(RaftGroupId.METADATA);
+        LeaderAndEpoch leader = leaders.leader(RaftGroupId.METADATA);
         // If no other leader is known, the local replica serves the request or reports why it cannot.
         if (controller.status().role() == Role.LEADER || !leader.isKnown() || leader.leaderId() == brokerId) {
             return local.get();

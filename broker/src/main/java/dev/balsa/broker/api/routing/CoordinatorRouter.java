@@ -6,7 +6,7 @@ import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
@@ -62,7 +62,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
     /** Runs the action if this broker coordinates the key. */
     public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action) {
         return locate(key).thenCompose(location -> {
-            LeaderAddress leader = location.leader();
+            LeaderAndEpoch leader = location.leader();
             C coordinator = coordinators.find(location.partition());
             if (coordinator != null && (coordinator.view().leads() || leader.leaderId() == brokerId)) {
                 return action.apply(coordinator);
@@ -86,11 +86,11 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         return coordinator == null ? noCoordinator() : action.apply(coordinator);
     }
 
-    public final LeaderAddress leader(int partition) {
-        LeaderAddress known =
+    public final LeaderAndEpoch leader(int partition) {
+        LeaderAndEpoch known =
                 leaders.find(new PartitionId(topic.name(), partition)) instanceof LeaderLookup.Route.Known route
                         ? route.leader()
-                        : LeaderAddress.UNKNOWN;
+                        : LeaderAndEpoch.UNKNOWN;
         C coordinator = coordinators.find(partition);
         if (coordinator == null) {
             return known;
@@ -98,7 +98,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         // The local replica learns of a new term before the leadership table does.
         var view = coordinator.view();
         return view.term() > known.leaderEpoch()
-                ? new LeaderAddress(view.leaderId(), view.term())
+                ? new LeaderAndEpoch(view.leaderId(), view.term())
                 : known;
     }
 
@@ -115,7 +115,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         return IntStream.range(0, partitions())
                 .mapToObj(this::leader)
                 .filter(leader -> leader.isKnown() && leader.leaderId() != brokerId)
-                .map(LeaderAddress::leaderId)
+                .map(LeaderAndEpoch::leaderId)
                 .distinct()
                 .toList();
     }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
@@ -68,8 +68,8 @@ public final class KnownLeaders implements LeaderLookup {
         topic.partitions().forEach(partition -> leaderForClient(partition.group()));
     }
 
-    private LeaderAddress leaderForClient(RaftGroupId group) {
-        LeaderAddress leader = leader(group);
+    private LeaderAndEpoch leaderForClient(RaftGroupId group) {
+        LeaderAndEpoch leader = leader(group);
         if (!leader.isKnown() || !isReachable.test(leader.leaderId())) {
             onLeaderNeeded.accept(group);
         }
@@ -126,15 +126,15 @@ public final class KnownLeaders implements LeaderLookup {
     }
 
     /** Returns the leader of any Raft group, including the metadata group. */
-    public LeaderAddress leader(RaftGroupId group) {
+    public LeaderAndEpoch leader(RaftGroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership == null) {
-            return LeaderAddress.UNKNOWN;
+            return LeaderAndEpoch.UNKNOWN;
         }
         if (leadership.hasEnded() || isDead.test(leadership.brokerId())) {
-            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, leadership.term());
+            return new LeaderAndEpoch(LeaderAndEpoch.UNKNOWN_ID, leadership.term());
         }
-        return new LeaderAddress(leadership.brokerId(), leadership.term());
+        return new LeaderAndEpoch(leadership.brokerId(), leadership.term());
     }
 
 }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.RaftGroupId;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ public interface LeaderLookup {
         /** @param partitions the topic's partition count */
         record UnknownPartition(int partitions) implements Route {}
 
-        /** @param leader {@link LeaderAddress#UNKNOWN} while there is none */
-        record Known(RaftGroupId group, LeaderAddress leader) implements Route {}
+        /** @param leader {@link LeaderAndEpoch#UNKNOWN} while there is none */
+        record Known(RaftGroupId group, LeaderAndEpoch leader) implements Route {}
     }
 }

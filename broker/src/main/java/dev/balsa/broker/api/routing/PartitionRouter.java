@@ -6,7 +6,7 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -30,7 +30,7 @@ public final class PartitionRouter {
         /** The local replica is the leader, or was last known to be and reports the error itself. */
         record Local(PartitionReplica replica) implements Target {}
 
-        record Remote(PartitionId partition, LeaderAddress leader) implements Target {
+        record Remote(PartitionId partition, LeaderAndEpoch leader) implements Target {
             public Failure notLeader() {
                 return Failure.of(
                                 ErrorReason.NOT_LEADER,
@@ -187,19 +187,19 @@ public final class PartitionRouter {
     }
 
     /** The local replica learns of a new term before the leadership table does. */
-    private LeaderAddress latestLeader(LeaderLookup.Route.Known known, @Nullable PartitionReplica replica) {
+    private LeaderAndEpoch latestLeader(LeaderLookup.Route.Known known, @Nullable PartitionReplica replica) {
         if (replica == null || !replica.group().equals(known.group())) {
             return known.leader();
         }
         ReplicaView view = replica.view();
         boolean newer = view.term() > known.leader().leaderEpoch()
-                || (view.term() == known.leader().leaderEpoch() && view.leaderId() != LeaderAddress.UNKNOWN_ID);
+                || (view.term() == known.leader().leaderEpoch() && view.leaderId() != LeaderAndEpoch.UNKNOWN_ID);
         return newer
-                ? new LeaderAddress(view.leaderId(), view.term())
+                ? new LeaderAndEpoch(view.leaderId(), view.term())
                 : known.leader();
     }
 
-    private Target target(PartitionId partition, LeaderAddress leader, @Nullable PartitionReplica replica) {
+    private Target target(PartitionId partition, LeaderAndEpoch leader, @Nullable PartitionReplica replica) {
         if (leader.leaderId() == brokerId && replica != null) {
             return new Target.Local(replica);
         }

@@ -7,7 +7,7 @@ import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -82,7 +82,7 @@ public final class MarkerRouter implements MarkerSender {
         SortedMap<Integer, List<Remote>> byLeader = new TreeMap<>();
         for (Delivery delivery : deliveries) {
             RaftGroupId participant = delivery.participant();
-            LeaderAddress leader = leaders.leader(participant);
+            LeaderAndEpoch leader = leaders.leader(participant);
             if (image.isDeleted(participant)) {
                 results.add(CompletableFuture.completedFuture(null));
             } else if (leader.leaderId() == brokerId) {
@@ -106,7 +106,7 @@ public final class MarkerRouter implements MarkerSender {
     /** Returns the error of each marker, if any. Without a known leader, it tries the local replicas. */
     private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes) {
         List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
-        if (targetId != LeaderAddress.UNKNOWN_ID) {
+        if (targetId != LeaderAndEpoch.UNKNOWN_ID) {
             WriteMarkersRequest.Builder request =
                     WriteMarkersRequest.newBuilder();
             deliveries.forEach(delivery -> request.addMarkers(encode(delivery)));

@@ -6,7 +6,7 @@ import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.proto.internal.v1.CoordinatorRows;
@@ -82,7 +82,7 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
 
     private CompletableFuture<ImportRowsResponse> send(RaftGroupId coordinator, CoordinatorRows rows) {
         return tasks.run(() -> {
-            LeaderAddress leader = dependencies.leaders().leader(coordinator);
+            LeaderAndEpoch leader = dependencies.leaders().leader(coordinator);
             return leader.isKnown()
                     ? dependencies.peers().importRows(leader.leaderId(), coordinator, rows)
                     : Futures.failed(Failures.noLeader("a coordinator has no leader at the moment"));

@@ -4,7 +4,7 @@ import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.RecordValues;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
@@ -213,7 +213,7 @@ public final class TransactionCoordinator extends Coordinator {
             return Failure.of(
                             ErrorReason.NOT_COORDINATOR,
                             "the transaction coordinator is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, term));
+                    .withLeader(new LeaderAndEpoch(leaderId, term));
         }
 
         @Override
@@ -228,7 +228,7 @@ public final class TransactionCoordinator extends Coordinator {
 
         @Override
         public void onHalt() {
-            publish(new View(view().term(), LeaderAddress.UNKNOWN_ID, false));
+            publish(new View(view().term(), LeaderAndEpoch.UNKNOWN_ID, false));
         }
     }
 }

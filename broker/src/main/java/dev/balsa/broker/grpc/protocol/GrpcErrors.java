@@ -5,7 +5,7 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -57,7 +57,7 @@ public final class GrpcErrors {
         failure.metadata().forEach((key, value) -> info.putMetadata(key, shorten(value, MAX_DETAIL_BYTES)));
         Metadata trailers = new Metadata();
         trailers.put(REASON_TRAILER, failure.reason().name());
-        LeaderAddress leader = failure.leader();
+        LeaderAndEpoch leader = failure.leader();
         if (leader != null && leader.isKnown()) {
             info.putMetadata(LEADER_ID, Integer.toString(leader.leaderId()))
                     .putMetadata(LEADER_EPOCH, Integer.toString(leader.leaderEpoch()));

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.common;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RaftStatus;
@@ -14,7 +14,7 @@ public final class PartitionLeadership {
 
     private final PartitionId partition;
     private int term;
-    private int leaderId = LeaderAddress.UNKNOWN_ID;
+    private int leaderId = LeaderAndEpoch.UNKNOWN_ID;
     private boolean isLeader;
     private boolean halted;
 
@@ -26,7 +26,7 @@ public final class PartitionLeadership {
         term = status.term();
         isLeader = status.role() == Role.LEADER && !halted;
         leaderId = status.leader() == null
-                ? LeaderAddress.UNKNOWN_ID
+                ? LeaderAndEpoch.UNKNOWN_ID
                 : status.leader().brokerId();
     }
 
@@ -34,7 +34,7 @@ public final class PartitionLeadership {
     public void halt() {
         halted = true;
         isLeader = false;
-        leaderId = LeaderAddress.UNKNOWN_ID;
+        leaderId = LeaderAndEpoch.UNKNOWN_ID;
     }
 
     public boolean isHalted() {
@@ -65,12 +65,12 @@ public final class PartitionLeadership {
                             "the replica of " + partition + " on this broker has stopped; try another broker")
                     .withRetryAfterMs(NO_LEADER_RETRY_MS);
         }
-        if (leaderId == LeaderAddress.UNKNOWN_ID) {
+        if (leaderId == LeaderAndEpoch.UNKNOWN_ID) {
             return noLeader(
                     "no leader of " + partition + " is known at the moment; try again shortly", NO_LEADER_RETRY_MS);
         }
         return Failure.of(ErrorReason.NOT_LEADER, "broker " + leaderId + " leads " + partition + "; retry there")
-                .withLeader(new LeaderAddress(leaderId, term));
+                .withLeader(new LeaderAndEpoch(leaderId, term));
     }
 
     /** Returns the error for a new leader that has not yet applied all entries committed in earlier terms. */
@@ -83,7 +83,7 @@ public final class PartitionLeadership {
                         ErrorReason.STALE_LEADER_EPOCH,
                         "the request has leader epoch " + claimedEpoch + " for " + partition
                                 + ", but the current epoch is " + term + "; refresh the metadata")
-                .withLeader(new LeaderAddress(leaderId, term));
+                .withLeader(new LeaderAndEpoch(leaderId, term));
     }
 
     /** Returns the error for a write that was appended but not committed when leadership was lost. */
@@ -92,7 +92,7 @@ public final class PartitionLeadership {
                         ErrorReason.LEADERSHIP_LOST,
                         "this broker lost the leadership of " + partition
                                 + " while the batch was in flight: it may or may not be written; only an idempotent retry is safe")
-                .withLeader(new LeaderAddress(leaderId, term));
+                .withLeader(new LeaderAndEpoch(leaderId, term));
     }
 
     private static Failure noLeader(String message, long retryAfterMs) {

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
@@ -364,7 +364,7 @@ public final class ReadPath {
             boolean allowsFollower,
             Consumer<ProducerListing.Listed> found,
             Consumer<Failure> failed) {
-        boolean follows = !leadership.isLeader() && leadership.leaderId() != LeaderAddress.UNKNOWN_ID;
+        boolean follows = !leadership.isLeader() && leadership.leaderId() != LeaderAndEpoch.UNKNOWN_ID;
         Failure rejection = allowsFollower && follows ? null : checkReadable();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);

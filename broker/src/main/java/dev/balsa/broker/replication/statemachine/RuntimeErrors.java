@@ -1,7 +1,7 @@
 package dev.balsa.broker.replication.statemachine;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 
@@ -16,7 +16,7 @@ record RuntimeErrors(String name) {
 
     Failure noLeader() {
         return retriable(ErrorReason.NO_LEADER, "has no leader at the moment; retry shortly")
-                .withLeader(LeaderAddress.UNKNOWN);
+                .withLeader(LeaderAndEpoch.UNKNOWN);
     }
 
     Failure overloaded() {

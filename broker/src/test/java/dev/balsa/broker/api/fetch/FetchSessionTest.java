@@ -14,7 +14,7 @@ import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -419,6 +419,6 @@ class FetchSessionTest implements LeaderLookup {
 
     @Override
     public Route find(PartitionId partition) {
-        return new Route.Known(groups.get(partition.partition()).id(), LeaderAddress.UNKNOWN);
+        return new Route.Known(groups.get(partition.partition()).id(), LeaderAndEpoch.UNKNOWN);
     }
 }

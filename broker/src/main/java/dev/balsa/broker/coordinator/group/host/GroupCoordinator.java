@@ -14,7 +14,7 @@ import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.limit.FairShares;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.TransactionIdentity;
@@ -316,7 +316,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
             return Failure.of(
                             ErrorReason.NOT_COORDINATOR,
                             "the group coordinator is broker " + leaderId + "; retry there")
-                    .withLeader(new LeaderAddress(leaderId, term));
+                    .withLeader(new LeaderAndEpoch(leaderId, term));
         }
 
         @Override
@@ -327,7 +327,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
         @Override
         public void onHalt() {
             dependencies.topics().unlisten(topicListener);
-            publish(new View(view().term(), LeaderAddress.UNKNOWN_ID, false));
+            publish(new View(view().term(), LeaderAndEpoch.UNKNOWN_ID, false));
         }
     }
 }

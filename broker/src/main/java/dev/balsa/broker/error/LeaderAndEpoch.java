@@ -6,9 +6,9 @@ package dev.balsa.broker.error;
  * @param leaderId broker id, -1 when unknown
  * @param leaderEpoch its Raft term, 0 when unknown
  */
-public record LeaderAddress(int leaderId, int leaderEpoch) {
+public record LeaderAndEpoch(int leaderId, int leaderEpoch) {
     public static final int UNKNOWN_ID = -1;
-    public static final LeaderAddress UNKNOWN = new LeaderAddress(UNKNOWN_ID, 0);
+    public static final LeaderAndEpoch UNKNOWN = new LeaderAndEpoch(UNKNOWN_ID, 0);
 
     public boolean isKnown() {
         return leaderId != UNKNOWN_ID;
