@@ -93,12 +93,16 @@ public final class ClientNetworks extends Scenario {
                     undo.add(lab.network().narrow(List.of(spec.host()), NARROW_KILOBITS_PER_SECOND));
                     LoadProcess load = lab.launch(spec);
                     awaitReady(load);
-                    rates.put(load, CompletableFuture.supplyAsync(() -> drive(load, endOffset, trial.seconds(60)), threads));
+                    rates.put(
+                            load,
+                            CompletableFuture.supplyAsync(() -> drive(load, endOffset, trial.seconds(60)), threads));
                 }
             }
         }
         Undo.all(undo).undo();
-        rates.forEach((load, rate) -> trial.of("Share of a 2 Mbit/s link (target: at least 70 %)", load.spec().client())
+        rates.forEach((load, rate) -> trial.of(
+                        "Share of a 2 Mbit/s link (target: at least 70 %)",
+                        load.spec().client())
                 .add(load.spec().role() + ", %", 100 * rate.join() * 8 / (NARROW_KILOBITS_PER_SECOND * 1e3)));
     }
 
@@ -114,7 +118,10 @@ public final class ClientNetworks extends Scenario {
                     load.sendUpTo(1);
                 }
                 // Kafka's consumers take seconds to join a group, which says nothing about their rate.
-                Await.untilRemote("a record of " + load, SteadyLoad.RECOVERY_TIMEOUT, () -> load.progress().records() > 0);
+                Await.untilRemote(
+                        "a record of " + load,
+                        SteadyLoad.RECOVERY_TIMEOUT,
+                        () -> load.progress().records() > 0);
                 trial.of("Rate at a round trip of 80 ms (target: at least 1x Kafka's Java client)", client)
                         .add(role + ", MB/s", drive(load, endOffset, trial.seconds(15)) / 1e6);
                 delay.undo();
@@ -127,7 +134,8 @@ public final class ClientNetworks extends Scenario {
     }
 
     private void resume(Trial trial, ClientLab lab) throws IOException {
-        try (SteadyLoad load = new SteadyLoad(lab, ClientLab.withFirst(ClientLab.JAVA, clients), /* intervalMs= */ 250)) {
+        try (SteadyLoad load =
+                new SteadyLoad(lab, ClientLab.withFirst(ClientLab.JAVA, clients), /* intervalMs= */ 250)) {
             for (ClientFault fault : faults) {
                 Map<LoadProcess, Double> gaps = new LinkedHashMap<>();
                 Victims victims = new Victims(lab, load);
@@ -137,10 +145,13 @@ public final class ClientNetworks extends Scenario {
                     Undo undo = fault.inject(lab, load.hosts(), victim);
                     trial.pause(3);
                     load.catchUp(trial.seconds(37)).forEach(problem -> trial.progress(fault + ": " + problem));
-                    load.clients().forEach(each -> gaps.merge(each, each.progress().longestGapSeconds(), Math::max));
+                    load.clients()
+                            .forEach(each -> gaps.merge(each, each.progress().longestGapSeconds(), Math::max));
                     undo.undo();
                 } while (!fault.hitsAllBrokers() && victims.hasNext());
-                gaps.forEach((each, seconds) -> trial.of("Time to resume (target: at most 2x Java)", each.spec().client())
+                gaps.forEach((each, seconds) -> trial.of(
+                                "Time to resume (target: at most 2x Java)",
+                                each.spec().client())
                         .add(fault + ", " + each.spec().role() + ", s", seconds));
             }
             load.clients().forEach(ClientNetworks::requireCorrect);

@@ -113,7 +113,12 @@ public final class SteadyLoad implements AutoCloseable {
 
     /** Returns the id of the broker that coordinates all groups. */
     int coordinator() {
-        String group = clients.stream().map(LoadProcess::spec).filter(spec -> spec.role() == Role.CONSUMER).findFirst().orElseThrow().group();
+        String group = clients.stream()
+                .map(LoadProcess::spec)
+                .filter(spec -> spec.role() == Role.CONSUMER)
+                .findFirst()
+                .orElseThrow()
+                .group();
         return lab.admin().groups().describe(group, false).coordinator();
     }
 

@@ -76,11 +76,15 @@ public final class Victims {
             for (NetworkLab.Connection each : after) {
                 if (each.host() == client.spec().host()) {
                     bytes[each.broker() - 1] += each.bytes()
-                            - before.stream().filter(each::isSameAs).mapToLong(NetworkLab.Connection::bytes).sum();
+                            - before.stream()
+                                    .filter(each::isSameAs)
+                                    .mapToLong(NetworkLab.Connection::bytes)
+                                    .sum();
                 }
             }
             for (Victim candidate : candidates) {
-                if (bytes[candidate.broker() - 1] > MIN_TRAFFIC_SHARE * Arrays.stream(bytes).sum()) {
+                if (bytes[candidate.broker() - 1]
+                        > MIN_TRAFFIC_SHARE * Arrays.stream(bytes).sum()) {
                     candidate.users().add(client);
                 }
             }

@@ -2,7 +2,6 @@ package dev.balsa.bench.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.bench.network.ClientFault;
 import dev.balsa.chaos.plan.FaultKind;
 import java.util.List;
 import java.util.stream.Stream;

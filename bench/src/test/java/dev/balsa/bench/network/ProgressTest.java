@@ -2,8 +2,6 @@ package dev.balsa.bench.network;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.bench.network.Progress;
-import dev.balsa.bench.network.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

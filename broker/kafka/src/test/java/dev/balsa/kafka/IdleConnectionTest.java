@@ -50,7 +50,9 @@ class IdleConnectionTest {
     void onlyAConnectionWithoutRequestOrTransferIsClosed() throws Exception {
         try (var admin = cluster.admin(Map.of())) {
             admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
-            admin.listOffsets(Map.of(new TopicPartition("t", 0), OffsetSpec.latest())).all().get();
+            admin.listOffsets(Map.of(new TopicPartition("t", 0), OffsetSpec.latest()))
+                    .all()
+                    .get();
         }
         int port = cluster.kafkaPort(1);
         try (var idle = new RawClient(port);
@@ -74,8 +76,8 @@ class IdleConnectionTest {
     void kernelProbesAfterTheConfiguredTime() throws Exception {
         var socket = new Socket("127.0.0.1", cluster.kafkaPort(1));
         // Timer 02 is keepalive. Its remaining time is in hundredths of a second.
-        var row = Pattern.compile(
-                ":%04X \\w+:%04X 01 \\S+ 02:(\\w+)".formatted(socket.getPort(), socket.getLocalPort()));
+        var row =
+                Pattern.compile(":%04X \\w+:%04X 01 \\S+ 02:(\\w+)".formatted(socket.getPort(), socket.getLocalPort()));
         try (socket) {
             await().untilAsserted(() -> {
                 Matcher timer = row.matcher(

@@ -96,15 +96,22 @@ class ListenerAccessTest {
         options.put("ssl.certificate.location", broker.certificate().toString());
         options.put("ssl.key.location", broker.key().toString());
         options.put("peer.ssl.ca.location", ca.certificateFile().toString());
-        options.put("ssl.ca.location", Files.writeString(directory.resolve("all.pem"), billing + others).toString());
+        options.put(
+                "ssl.ca.location",
+                Files.writeString(directory.resolve("all.pem"), billing + others)
+                        .toString());
         options.put("ssl.principal.mapping.rules", "RULE:CN=([^,]+),OU=Shop,O=Acme/$1/L");
         options.put("authentication.methods", "certificate");
         options.put("authorization.enable", "true");
         options.put("super.users", "User:admin;User:CN=ADMIN,OU=Shop,O=Acme");
         options.put(
                 "listeners",
-                LISTENERS.stream().map(name -> name + "://127.0.0.1:" + port(name) / 10 + "{id}").collect(Collectors.joining(",")));
-        options.put("listener.name.ssl.ssl.ca.location", Files.writeString(directory.resolve("ssl.pem"), billing).toString());
+                LISTENERS.stream()
+                        .map(name -> name + "://127.0.0.1:" + port(name) / 10 + "{id}")
+                        .collect(Collectors.joining(",")));
+        options.put(
+                "listener.name.ssl.ssl.ca.location",
+                Files.writeString(directory.resolve("ssl.pem"), billing).toString());
         options.put("listener.name.ssl.ssl.principal.mapping.rules", "DEFAULT");
         options.put("listener.name.sasl_plaintext.sasl.enabled.mechanisms", "PLAIN");
         cluster = new KafkaTestCluster(directory, 2, options);
@@ -124,9 +131,12 @@ class ListenerAccessTest {
     @ParameterizedTest
     @ValueSource(strings = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"})
     void theAclsOfTheListenersPrincipalDecide(String name) throws Throwable {
-        String principal = "User:" + Map.of("PLAINTEXT", "ANONYMOUS", "SSL", SUBJECT).getOrDefault(name, "shop");
-        Map<String, Object> options = name.equals("SSL") ? certificate(address(name), "billing") : login(name, name, "PLAIN");
-        List<AclBinding> all = Stream.of(ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID, ResourceType.CLUSTER)
+        String principal =
+                "User:" + Map.of("PLAINTEXT", "ANONYMOUS", "SSL", SUBJECT).getOrDefault(name, "shop");
+        Map<String, Object> options =
+                name.equals("SSL") ? certificate(address(name), "billing") : login(name, name, "PLAIN");
+        List<AclBinding> all = Stream.of(
+                        ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID, ResourceType.CLUSTER)
                 .map(type -> acl(principal, AclPermissionType.ALLOW, AclOperation.ALL, type, name))
                 .toList();
         admin.createTopics(List.of(new NewTopic(name, 1, (short) 2))).all().get();
@@ -142,10 +152,13 @@ class ListenerAccessTest {
                 rule.call().execute();
             }
         } finally {
-            admin.deleteAcls(all.stream().map(AclBinding::toFilter).toList()).all().get();
+            admin.deleteAcls(all.stream().map(AclBinding::toFilter).toList())
+                    .all()
+                    .get();
         }
         assertTrue(balsa.security().listClients(name).clients().stream()
-                .anyMatch(client -> client.principal().equals(principal) && client.clientId().startsWith("producer-")));
+                .anyMatch(client -> client.principal().equals(principal)
+                        && client.clientId().startsWith("producer-")));
     }
 
     private static List<Rule> rules(Admin user, Map<String, Object> options, String name) {
@@ -158,18 +171,67 @@ class ListenerAccessTest {
                     }
                 }),
                 new Rule(AclOperation.READ, ResourceType.TOPIC, () -> cluster.read(partition, 1, options)),
-                new Rule(AclOperation.DESCRIBE, ResourceType.TOPIC, () -> user.describeTopics(List.of(name)).allTopicNames().get()),
-                new Rule(AclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, () -> user.describeConfigs(List.of(config)).all().get()),
-                new Rule(AclOperation.ALTER_CONFIGS, ResourceType.TOPIC, () -> user.incrementalAlterConfigs(Map.of(config, List.of())).all().get()),
-                new Rule(AclOperation.ALTER, ResourceType.TOPIC, () -> user.createPartitions(Map.of(name, NewPartitions.increaseTo(2))).all().get()),
-                new Rule(AclOperation.READ, ResourceType.GROUP, () -> user.alterConsumerGroupOffsets(name, Map.of(partition, new OffsetAndMetadata(1))).all().get()),
-                new Rule(AclOperation.DESCRIBE, ResourceType.GROUP, () -> user.listConsumerGroupOffsets(name).all().get()),
-                new Rule(AclOperation.DELETE, ResourceType.GROUP, () -> user.deleteConsumerGroups(List.of(name)).all().get()),
-                new Rule(AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, () -> user.fenceProducers(List.of(name)).all().get()),
-                new Rule(AclOperation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, () -> user.describeTransactions(List.of(name)).all().get()),
-                new Rule(AclOperation.DESCRIBE, ResourceType.CLUSTER, () -> user.describeAcls(AclBindingFilter.ANY).values().get()),
-                new Rule(AclOperation.ALTER, ResourceType.CLUSTER, () -> user.createAcls(List.of(acl("User:other", AclPermissionType.ALLOW, AclOperation.READ, ResourceType.TOPIC, name))).all().get()),
-                new Rule(AclOperation.DELETE, ResourceType.TOPIC, () -> user.deleteTopics(List.of(name)).all().get()));
+                new Rule(
+                        AclOperation.DESCRIBE,
+                        ResourceType.TOPIC,
+                        () -> user.describeTopics(List.of(name)).allTopicNames().get()),
+                new Rule(
+                        AclOperation.DESCRIBE_CONFIGS,
+                        ResourceType.TOPIC,
+                        () -> user.describeConfigs(List.of(config)).all().get()),
+                new Rule(
+                        AclOperation.ALTER_CONFIGS,
+                        ResourceType.TOPIC,
+                        () -> user.incrementalAlterConfigs(Map.of(config, List.of()))
+                                .all()
+                                .get()),
+                new Rule(
+                        AclOperation.ALTER,
+                        ResourceType.TOPIC,
+                        () -> user.createPartitions(Map.of(name, NewPartitions.increaseTo(2)))
+                                .all()
+                                .get()),
+                new Rule(
+                        AclOperation.READ,
+                        ResourceType.GROUP,
+                        () -> user.alterConsumerGroupOffsets(name, Map.of(partition, new OffsetAndMetadata(1)))
+                                .all()
+                                .get()),
+                new Rule(
+                        AclOperation.DESCRIBE,
+                        ResourceType.GROUP,
+                        () -> user.listConsumerGroupOffsets(name).all().get()),
+                new Rule(
+                        AclOperation.DELETE,
+                        ResourceType.GROUP,
+                        () -> user.deleteConsumerGroups(List.of(name)).all().get()),
+                new Rule(
+                        AclOperation.WRITE,
+                        ResourceType.TRANSACTIONAL_ID,
+                        () -> user.fenceProducers(List.of(name)).all().get()),
+                new Rule(
+                        AclOperation.DESCRIBE,
+                        ResourceType.TRANSACTIONAL_ID,
+                        () -> user.describeTransactions(List.of(name)).all().get()),
+                new Rule(
+                        AclOperation.DESCRIBE,
+                        ResourceType.CLUSTER,
+                        () -> user.describeAcls(AclBindingFilter.ANY).values().get()),
+                new Rule(
+                        AclOperation.ALTER,
+                        ResourceType.CLUSTER,
+                        () -> user.createAcls(List.of(acl(
+                                        "User:other",
+                                        AclPermissionType.ALLOW,
+                                        AclOperation.READ,
+                                        ResourceType.TOPIC,
+                                        name)))
+                                .all()
+                                .get()),
+                new Rule(
+                        AclOperation.DELETE,
+                        ResourceType.TOPIC,
+                        () -> user.deleteTopics(List.of(name)).all().get()));
     }
 
     private static void assertDenied(Rule rule) {
@@ -185,7 +247,9 @@ class ListenerAccessTest {
         try (var billing = new BalsaAdmin(certificate(cluster.grpcBootstrap(), "billing"));
                 var guest = new BalsaAdmin(certificate(cluster.grpcBootstrap(), "guest"))) {
             assertEquals("User:billing", billing.security().describePrincipal().principal());
-            String rejection = assertThrows(BalsaException.class, () -> guest.security().describePrincipal()).toString();
+            String rejection = assertThrows(
+                            BalsaException.class, () -> guest.security().describePrincipal())
+                    .toString();
             assertTrue(rejection.contains("CN=admin,O=Other matches none"), rejection);
         }
     }
@@ -201,14 +265,19 @@ class ListenerAccessTest {
                 certificate(address("SSL"), "admin"))) {
             options.putAll(Map.of("default.api.timeout.ms", 3_000, "request.timeout.ms", 3_000));
             try (Admin user = cluster.admin(options)) {
-                assertThrows(ExecutionException.class, () -> user.listTopics().names().get(), options::toString);
+                assertThrows(
+                        ExecutionException.class,
+                        () -> user.listTopics().names().get(),
+                        options::toString);
             }
         }
     }
 
     @Test
     void anAnonymousClientCannotUseTheShareSessionOrLocksOfAUser() throws Exception {
-        Uuid id = admin.createTopics(List.of(new NewTopic("jobs", Map.of(0, List.of(1))))).topicId("jobs").get();
+        Uuid id = admin.createTopics(List.of(new NewTopic("jobs", Map.of(0, List.of(1)))))
+                .topicId("jobs")
+                .get();
         admin.createAcls(Stream.of(ResourceType.TOPIC, ResourceType.GROUP)
                         .map(type -> acl("User:*", AclPermissionType.ALLOW, AclOperation.ALL, type, "jobs"))
                         .toList())
@@ -233,7 +302,8 @@ class ListenerAccessTest {
         }
     }
 
-    private static AclBinding acl(String principal, AclPermissionType permission, AclOperation operation, ResourceType type, String name) {
+    private static AclBinding acl(
+            String principal, AclPermissionType permission, AclOperation operation, ResourceType type, String name) {
         return new AclBinding(
                 new ResourcePattern(type, type == ResourceType.CLUSTER ? "kafka-cluster" : name, PatternType.LITERAL),
                 new AccessControlEntry(principal, "*", operation, permission));
@@ -250,10 +320,14 @@ class ListenerAccessTest {
 
     private static Map<String, Object> client(String bootstrap, String protocol) {
         return new HashMap<>(Map.of(
-                "bootstrap.servers", bootstrap,
-                "security.protocol", protocol,
-                "ssl.truststore.type", "PEM",
-                "ssl.truststore.location", ca.certificateFile().toString()));
+                "bootstrap.servers",
+                bootstrap,
+                "security.protocol",
+                protocol,
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                ca.certificateFile().toString()));
     }
 
     private static Map<String, Object> certificate(String bootstrap, String name) {
@@ -269,7 +343,8 @@ class ListenerAccessTest {
         options.put("sasl.mechanism", mechanism);
         options.put(
                 "sasl.jaas.config",
-                "org.apache.kafka.common.security.%s required username=\"shop\" password=\"%s\";".formatted(module, PASSWORD));
+                "org.apache.kafka.common.security.%s required username=\"shop\" password=\"%s\";"
+                        .formatted(module, PASSWORD));
         return options;
     }
 
@@ -279,8 +354,10 @@ class ListenerAccessTest {
         var principal = new X500Principal(subject);
         var builder = new JcaX509v3CertificateBuilder(
                 principal, BigInteger.ONE, Date.from(Instant.EPOCH), Date.from(LATER), principal, keys.getPublic());
-        String certificate = pem(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
-        Files.writeString(directory.resolve(name + ".pem"), pem(new JcaPKCS8Generator(keys.getPrivate(), null)) + certificate);
+        String certificate =
+                pem(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate())));
+        Files.writeString(
+                directory.resolve(name + ".pem"), pem(new JcaPKCS8Generator(keys.getPrivate(), null)) + certificate);
         return certificate;
     }
 

@@ -75,12 +75,18 @@ class NamedListenersTest {
                         "advertised.listeners", "A://grpc-{id}.test:0,B://kafka-{id}.test:0",
                         "listener.security.protocol.map", "A:PLAINTEXT,B:PLAINTEXT,ONLY_{id}:PLAINTEXT"));
         try (Admin admin = cluster.admin(Map.of())) {
-            admin.createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(2))))).all().get();
+            admin.createTopics(List.of(new NewTopic("orders", Map.of(0, List.of(2)))))
+                    .all()
+                    .get();
         }
-        BrokerRegistration first = Objects.requireNonNull(brokers.broker(1).image().broker(1));
+        BrokerRegistration first =
+                Objects.requireNonNull(brokers.broker(1).image().broker(1));
         kafkaPort = Endpoint.parse(first.endpoint(ListenerProtocol.KAFKA, "B")).port();
-        outside = GrpcChannels.builder(first.endpoint(ListenerProtocol.GRPC, "A").replace("grpc-1.test", "127.0.0.1")).build();
-        lonely = GrpcChannels.builder(first.endpoint(ListenerProtocol.GRPC, "ONLY_1")).build();
+        outside = GrpcChannels.builder(
+                        first.endpoint(ListenerProtocol.GRPC, "A").replace("grpc-1.test", "127.0.0.1"))
+                .build();
+        lonely = GrpcChannels.builder(first.endpoint(ListenerProtocol.GRPC, "ONLY_1"))
+                .build();
         eventually(() -> assertTrue(metadata(outside).getTopicsList().toString().contains("leader_id: 2")));
     }
 
@@ -96,14 +102,31 @@ class NamedListenersTest {
         var fetches = FetchServiceGrpc.newBlockingStub(outside);
         assertOnly("grpc-2.test", metadata(outside).getBrokersList());
         assertOnly("grpc-2.test", metadata(outside).getTopicsList());
-        assertOnly("grpc-2.test", fetches.fetch(FetchRequest.newBuilder().setNoForward(true)
-                .addPartitions(FetchPartition.newBuilder().setTarget(TARGET)).build()));
-        assertOnly("grpc-2.test", fetches.listOffsets(ListOffsetsRequest.newBuilder().setNoForward(true)
-                .addPartitions(ListOffsetsPartition.newBuilder().setTarget(TARGET).setTimestampMs(1)).build()));
+        assertOnly(
+                "grpc-2.test",
+                fetches.fetch(FetchRequest.newBuilder()
+                        .setNoForward(true)
+                        .addPartitions(FetchPartition.newBuilder().setTarget(TARGET))
+                        .build()));
+        assertOnly(
+                "grpc-2.test",
+                fetches.listOffsets(ListOffsetsRequest.newBuilder()
+                        .setNoForward(true)
+                        .addPartitions(ListOffsetsPartition.newBuilder()
+                                .setTarget(TARGET)
+                                .setTimestampMs(1))
+                        .build()));
         var clusters = ClusterServiceGrpc.newBlockingStub(outside);
-        assertOnly("grpc-2.test", clusters.getCluster(GetClusterRequest.getDefaultInstance()).getBrokers(1).getEndpoint());
+        assertOnly(
+                "grpc-2.test",
+                clusters.getCluster(GetClusterRequest.getDefaultInstance())
+                        .getBrokers(1)
+                        .getEndpoint());
 
-        var misdirected = ListReplicasRequest.newBuilder().setBrokerId(2).setNoForward(true).build();
+        var misdirected = ListReplicasRequest.newBuilder()
+                .setBrokerId(2)
+                .setNoForward(true)
+                .build();
         var error = assertThrows(StatusRuntimeException.class, () -> clusters.listReplicas(misdirected));
         assertOnly("grpc-2.test", Objects.requireNonNull(error.getTrailers()));
         assertOnly("grpc-2.test", Objects.requireNonNull(GrpcErrors.errorInfo(error)));
@@ -120,10 +143,16 @@ class NamedListenersTest {
     @Test
     void kafkaResponsesNameTheListenersAddresses() throws IOException {
         try (var client = new RawClient(kafkaPort)) {
-            assertOnly("kafka-2.test", client.call(new MetadataRequestData().setTopics(null), 12, MetadataResponseData.class));
-            assertOnly("kafka-1.test", client.call(new DescribeClusterRequestData(), 1, DescribeClusterResponseData.class));
+            assertOnly(
+                    "kafka-2.test",
+                    client.call(new MetadataRequestData().setTopics(null), 12, MetadataResponseData.class));
+            assertOnly(
+                    "kafka-1.test",
+                    client.call(new DescribeClusterRequestData(), 1, DescribeClusterResponseData.class));
             // The first lookup creates the coordinators.
-            eventually(() -> assertOnly("kafka-", client.call(new FindCoordinatorRequestData().setKey("g"), 3, FindCoordinatorResponseData.class)));
+            eventually(() -> assertOnly(
+                    "kafka-",
+                    client.call(new FindCoordinatorRequestData().setKey("g"), 3, FindCoordinatorResponseData.class)));
         }
     }
 
@@ -131,11 +160,14 @@ class NamedListenersTest {
     void configuredListenersAreNotDescribedAsDefaults() throws Exception {
         var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
         try (Admin admin = cluster.admin(Map.of())) {
-            Config options = Objects.requireNonNull(admin.describeConfigs(List.of(broker)).all().get().get(broker));
+            Config options = Objects.requireNonNull(
+                    admin.describeConfigs(List.of(broker)).all().get().get(broker));
             for (String name : List.of("listeners", "advertised.listeners")) {
                 ConfigEntry option = options.get(name);
                 assertEquals(ConfigEntry.ConfigSource.STATIC_BROKER_CONFIG, option.source());
-                assertTrue(option.value().startsWith("KAFKA://127.0.0.1:" + cluster.kafkaPort(1) + ",A://"), option::value);
+                assertTrue(
+                        option.value().startsWith("KAFKA://127.0.0.1:" + cluster.kafkaPort(1) + ",A://"),
+                        option::value);
             }
         }
     }

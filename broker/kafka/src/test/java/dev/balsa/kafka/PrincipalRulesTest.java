@@ -45,8 +45,15 @@ class PrincipalRulesTest {
 
     @Test
     void aMalformedRuleIsRejectedBeforeAnyLogin() {
-        for (String rules :
-                List.of("default", "DEFAULT/L", "RULE:a/b", "RULE:a/b/LU", "DEFAULT,CN", "RULE:(/b/", "RULE:a/$/", "RULE:a/${b}/")) {
+        for (String rules : List.of(
+                "default",
+                "DEFAULT/L",
+                "RULE:a/b",
+                "RULE:a/b/LU",
+                "DEFAULT,CN",
+                "RULE:(/b/",
+                "RULE:a/$/",
+                "RULE:a/${b}/")) {
             assertThrows(IllegalArgumentException.class, () -> PrincipalRules.parse(rules), rules);
         }
     }

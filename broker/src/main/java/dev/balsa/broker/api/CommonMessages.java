@@ -97,9 +97,7 @@ public final class CommonMessages {
                 reason,
                 error.getMessage(),
                 error.getDefinitelyNotWritten() && reason.isDefinite(),
-                error.hasLeader()
-                        ? new LeaderAndEpoch(hint.getLeaderId(), hint.getLeaderEpoch())
-                        : null,
+                error.hasLeader() ? new LeaderAndEpoch(hint.getLeaderId(), hint.getLeaderEpoch()) : null,
                 error.getRetryAfterMs(),
                 error.getMetadataMap());
     }

@@ -48,8 +48,8 @@ final class EnvironmentNames {
             return Optional.empty();
         }
         for (ConfigKey<?> option : ListenerKeys.PER_LISTENER.values()) {
-            Matcher name =
-                    Pattern.compile(of(ListenerKeys.prefixed("([^=]+)", option))).matcher(variable);
+            Matcher name = Pattern.compile(of(ListenerKeys.prefixed("([^=]+)", option)))
+                    .matcher(variable);
             if (name.matches()) {
                 return Optional.of(ListenerKeys.prefixed(name.group(1), option));
             }

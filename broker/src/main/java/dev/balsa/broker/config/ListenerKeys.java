@@ -47,7 +47,11 @@ public final class ListenerKeys {
             "",
             "The named listeners that serve gRPC clients. If there is one, the option listener has no default.");
 
-    static final List<ConfigKey<?>> ALL = List.of(LISTENERS, ADVERTISED, SECURITY_PROTOCOLS, GRPC_NAMES,
+    static final List<ConfigKey<?>> ALL = List.of(
+            LISTENERS,
+            ADVERTISED,
+            SECURITY_PROTOCOLS,
+            GRPC_NAMES,
             ConnectionKeys.MAX_IDLE_MS,
             ConnectionKeys.KEEPALIVE_TIME_MS,
             ConnectionKeys.KEEPALIVE_INTERVAL_MS,
@@ -116,6 +120,8 @@ public final class ListenerKeys {
 
     /** Unlike in other options, the host may be empty. */
     private static Endpoint address(String text) {
-        return text.matches(":[0-9]+") ? new Endpoint("", Endpoint.parse("0.0.0.0" + text).port()) : Endpoint.parse(text);
+        return text.matches(":[0-9]+")
+                ? new Endpoint("", Endpoint.parse("0.0.0.0" + text).port())
+                : Endpoint.parse(text);
     }
 }

@@ -47,8 +47,9 @@ final class ListenerResolver {
         addSimple(KAFKA, BrokerKeys.KAFKA_LISTENER, BrokerKeys.ADVERTISED_KAFKA_LISTENER, false);
         named.forEach(this::addNamed);
         if (listeners.stream().noneMatch(listener -> listener.protocol() == ListenerProtocol.GRPC)) {
-            problems.add("there is no gRPC listener, which the command line needs; set listener, or add one to listeners"
-                    + " and grpc.listener.names");
+            problems.add(
+                    "there is no gRPC listener, which the command line needs; set listener, or add one to listeners"
+                            + " and grpc.listener.names");
         }
         checkNames();
         checkPorts();
@@ -157,7 +158,8 @@ final class ListenerResolver {
         if (listeners.stream().anyMatch(ListenerConfig::hasImpliedSecurity)
                 || (config.get(BrokerKeys.HTTP_LISTENER).isPresent() && !mapped.contains("HTTP"))) {
             mapped.stream()
-                    .filter(name -> SecurityProtocol.named(name).isEmpty() && !Set.of(GRPC, KAFKA, "HTTP", "CONTROLLER").contains(name))
+                    .filter(name -> SecurityProtocol.named(name).isEmpty()
+                            && !Set.of(GRPC, KAFKA, "HTTP", "CONTROLLER").contains(name))
                     .forEach(name -> require.accept(ListenerKeys.SECURITY_PROTOCOLS.name(), name));
         }
         if (isGrpc(KAFKA)) {

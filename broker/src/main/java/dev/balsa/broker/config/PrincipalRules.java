@@ -47,8 +47,8 @@ public final class PrincipalRules {
         Matcher next = NEXT_RULE.matcher(text);
         for (int position = 0; position < text.length(); position = next.end()) {
             if (!next.find()) {
-                throw new IllegalArgumentException("'" + text.substring(position).strip()
-                        + "' is neither DEFAULT nor RULE:pattern/replacement/[LU]");
+                throw new IllegalArgumentException("'"
+                        + text.substring(position).strip() + "' is neither DEFAULT nor RULE:pattern/replacement/[LU]");
             }
             if (next.group(1) != null) {
                 rules.add(rule("(?s).*", "$0", ""));

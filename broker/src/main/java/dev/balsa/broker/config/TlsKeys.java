@@ -22,7 +22,8 @@ public final class TlsKeys {
             "ssl.ca.location", "PEM file with the CAs of client certificates. Required for the method certificate.");
     public static final ConfigKey<Optional<PrincipalRules>> PRINCIPAL_RULES = key(
             "ssl.principal.mapping.rules",
-            ConfigType.optional(ConfigType.ofText("DEFAULT or RULE:pattern/replacement/[LU], separated by commas", PrincipalRules::parse)),
+            ConfigType.optional(ConfigType.ofText(
+                    "DEFAULT or RULE:pattern/replacement/[LU], separated by commas", PrincipalRules::parse)),
             "",
             "Maps the subject of a client certificate to a user name, as in Kafka. DEFAULT is the whole subject. If empty,"
                     + " the user name is the common name.");

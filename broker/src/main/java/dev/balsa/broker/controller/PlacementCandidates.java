@@ -55,8 +55,6 @@ record PlacementCandidates(List<BrokerRegistration> live, List<BrokerRegistratio
         }
         return new PlacementCandidates(
                 live,
-                registered.stream()
-                        .filter(broker -> !live.contains(broker))
-                        .toList());
+                registered.stream().filter(broker -> !live.contains(broker)).toList());
     }
 }

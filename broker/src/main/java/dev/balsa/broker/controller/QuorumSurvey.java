@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param partitions of all topics
  * @param unreachable by broker, the others to which it has no direct connection
  */
-public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> partitions, Map<Integer, List<Integer>> unreachable) {
+public record QuorumSurvey(
+        Set<Integer> alive, Quorum controllers, List<Quorum> partitions, Map<Integer, List<Integer>> unreachable) {
 
     /** For changes that cannot cost a quorum. */
     public static final QuorumSurvey NONE = new QuorumSurvey(
@@ -34,7 +35,8 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
 
         boolean hasMajorityInOneOf(List<Set<Integer>> components) {
             return components.stream()
-                    .anyMatch(brokers -> inSync.stream().filter(brokers::contains).count() > voters.size() / 2);
+                    .anyMatch(
+                            brokers -> inSync.stream().filter(brokers::contains).count() > voters.size() / 2);
         }
     }
 
@@ -47,7 +49,8 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
         List<Set<Integer>> before = componentsWithout(Set.of());
         List<Set<Integer>> after = componentsWithout(brokers);
         return quorums()
-                .filter(quorum -> quorum.voters().stream().anyMatch(brokers::contains) || quorum.hasMajorityInOneOf(before))
+                .filter(quorum ->
+                        quorum.voters().stream().anyMatch(brokers::contains) || quorum.hasMajorityInOneOf(before))
                 .filter(quorum -> !quorum.hasMajorityInOneOf(after))
                 .map(Quorum::id)
                 .toList();

@@ -1,9 +1,9 @@
 package dev.balsa.broker.controller;
 
-import java.util.Optional;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
+import java.util.Optional;
 
 /** Compares the racks of brokers. A broker without {@code broker.rack} is a rack of its own. */
 public record Racks(MetadataImage image) {

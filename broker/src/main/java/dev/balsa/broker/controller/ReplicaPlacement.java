@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import java.util.stream.Stream;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -10,6 +9,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Places new partitions deterministically. The broker with the fewest preferred leaderships leads, and those with the
@@ -43,9 +43,13 @@ final class ReplicaPlacement {
     ReplicaPlacement(MetadataImage image, PlacementCandidates candidates) {
         racks = new Racks(image);
         TreeMap<ReplicaId, Load> byReplica = new TreeMap<>();
-        for (BrokerRegistration broker :
-                Stream.concat(candidates.live().stream(), candidates.down().stream()).toList()) {
-            Load load = new Load(broker, loads.size(), candidates.down().contains(broker), image.fenced().contains(broker.replicaId()));
+        for (BrokerRegistration broker : Stream.concat(candidates.live().stream(), candidates.down().stream())
+                .toList()) {
+            Load load = new Load(
+                    broker,
+                    loads.size(),
+                    candidates.down().contains(broker),
+                    image.fenced().contains(broker.replicaId()));
             loads.add(load);
             byReplica.put(broker.replicaId(), load);
         }

@@ -131,8 +131,7 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
 
     private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
         List<MetadataRecord> records = new ArrayList<>();
-        var placement = new ReplicaPlacement(
-                image, PlacementCandidates.select(image, live, unregistered, 1));
+        var placement = new ReplicaPlacement(image, PlacementCandidates.select(image, live, unregistered, 1));
         int brokers = MovePlanner.hosts(image).size() + unregistered.size();
         Map<String, String> defaults = TopicDefaults.of(image).defaultsFor(Map.of());
         int added = 0;

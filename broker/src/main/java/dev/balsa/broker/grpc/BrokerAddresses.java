@@ -98,8 +98,8 @@ public final class BrokerAddresses implements ServerInterceptor {
             boolean isList = field.isRepeated();
             int count = isList ? message.getRepeatedFieldCount(field) : message.hasField(field) ? 1 : 0;
             for (int i = 0; i < count; i++) {
-                Message value =
-                        located((Message) (isList ? message.getRepeatedField(field, i) : message.getField(field)), listener);
+                Message value = located(
+                        (Message) (isList ? message.getRepeatedField(field, i) : message.getField(field)), listener);
                 if (value != null) {
                     copy = copy == null ? message.toBuilder() : copy;
                     copy = isList ? copy.setRepeatedField(field, i, value) : copy.setField(field, value);
@@ -120,6 +120,7 @@ public final class BrokerAddresses implements ServerInterceptor {
             return false;
         }
         Descriptor type = field.getMessageType();
-        return WITH_ADDRESS.contains(type) || type.getFields().stream().anyMatch(inner -> canHoldAddress(inner, visited));
+        return WITH_ADDRESS.contains(type)
+                || type.getFields().stream().anyMatch(inner -> canHoldAddress(inner, visited));
     }
 }

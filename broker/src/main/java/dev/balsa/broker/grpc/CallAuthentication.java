@@ -56,7 +56,10 @@ final class CallAuthentication implements ServerInterceptor {
                         : "";
                 LoginSession session = authenticator.newSession(
                         listener, host, ListenerTls.certificates(connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
-                return connection.toBuilder().set(SESSION, session).set(CLIENT, clients.open(host)).build();
+                return connection.toBuilder()
+                        .set(SESSION, session)
+                        .set(CLIENT, clients.open(host))
+                        .build();
             }
 
             // The attributes are null if the connection has never become ready.

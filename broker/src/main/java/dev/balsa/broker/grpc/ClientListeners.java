@@ -56,7 +56,6 @@ public final class ClientListeners {
     private static final long MIN_CLIENT_KEEP_ALIVE_SECONDS = 10;
 
     private static final long KEEP_ALIVE_SECONDS = 20;
-    
 
     /** Limits the calls that a connection may cancel within the window below. Normal clients stay far below it. */
     private static final int MAX_RESETS = 1_000;

@@ -36,7 +36,11 @@ public final class ClientServices {
      * @param responses encodes fetch responses; must not reject tasks
      */
     public static List<ServerServiceDefinition> of(
-            BrokerApi api, ForwardingCalls peers, Executor responses, InstantSource wallClock, BrokerAddresses addresses) {
+            BrokerApi api,
+            ForwardingCalls peers,
+            Executor responses,
+            InstantSource wallClock,
+            BrokerAddresses addresses) {
         BrokerIdentity identity = api.identity();
         Forwarder forwarder = new Forwarder(peers.requests());
         Forwarder groupForwarder = new Forwarder(peers.groups());
@@ -69,7 +73,9 @@ public final class ClientServices {
                 security(identity, api.security(), api.clients(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
-        return services.stream().map(service -> ServerInterceptors.intercept(service, addresses)).toList();
+        return services.stream()
+                .map(service -> ServerInterceptors.intercept(service, addresses))
+                .toList();
     }
 
     private static ServerServiceDefinition search(BrokerIdentity identity, SearchApi api, PeerCalls peers) {
@@ -147,7 +153,8 @@ public final class ClientServices {
                 .build();
     }
 
-    private static ServerServiceDefinition security(BrokerIdentity identity, SecurityApi api, ClientsApi clients, Forwarder forwarder) {
+    private static ServerServiceDefinition security(
+            BrokerIdentity identity, SecurityApi api, ClientsApi clients, Forwarder forwarder) {
         return new ServiceBuilder(SecurityServiceGrpc.getServiceDescriptor(), identity)
                 .addImmediate(SecurityServiceGrpc.getGetPrincipalMethod(), (call, _) -> api.describePrincipal(call))
                 .add(SecurityServiceGrpc.getListClientsMethod(), clients::list)

@@ -60,7 +60,9 @@ public final class DetourService implements BindableService {
         headers.put(PATH, path + brokerId + ",");
         ClientCall<byte[], byte[]> outbound = channel.get()
                 .newCall(
-                        Detour.METHOD.toBuilder().setFullMethodName(detour.method()).build(),
+                        Detour.METHOD.toBuilder()
+                                .setFullMethodName(detour.method())
+                                .build(),
                         CallOptions.DEFAULT
                                 .withDeadline(Context.current().getDeadline())
                                 .withMaxInboundMessageSize(GrpcPeerCalls.MAX_RESPONSE_BYTES));

@@ -57,7 +57,13 @@ final class FetchService implements BindableService {
     private final FairExecutor responses;
 
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
-    FetchService(BrokerIdentity identity, FetchApi api, ReplicaSelector selector, BrokerAddresses addresses, PeerCalls peers, Executor executor) {
+    FetchService(
+            BrokerIdentity identity,
+            FetchApi api,
+            ReplicaSelector selector,
+            BrokerAddresses addresses,
+            PeerCalls peers,
+            Executor executor) {
         this.identity = identity;
         this.api = api;
         this.selector = selector;
@@ -232,7 +238,8 @@ final class FetchService implements BindableService {
                 isolation(request.getIsolationLevel()),
                 request.getConsistency() == FetchConsistency.FETCH_CONSISTENCY_FOLLOWER
                         ? selector.forRack(
-                                request.getNoForward() ? request.getRack() : "", broker -> addresses.endpoint(broker.id(), listener))
+                                request.getNoForward() ? request.getRack() : "",
+                                broker -> addresses.endpoint(broker.id(), listener))
                         : ReadPreference.LEADER);
     }
 
@@ -266,8 +273,7 @@ final class FetchService implements BindableService {
         };
     }
 
-    private SplicedMessage response(
-            GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded) {
+    private SplicedMessage response(GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded) {
         SplicedMessage response = new SplicedMessage();
         List<Result<FetchedRecords>> results = fetched.results();
         RecordDecoder decoder = new RecordDecoder(call.memory(), fetch.maxBytes());
@@ -293,7 +299,8 @@ final class FetchService implements BindableService {
             } catch (FailureException e) {
                 result = new SplicedMessage()
                         .addAll(partition
-                                .setError(addresses.addTo(CommonMessages.toPartitionError(e.failure()), call.listener()))
+                                .setError(
+                                        addresses.addTo(CommonMessages.toPartitionError(e.failure()), call.listener()))
                                 .build());
             }
             response.add(FetchResponse.PARTITIONS_FIELD_NUMBER, result);

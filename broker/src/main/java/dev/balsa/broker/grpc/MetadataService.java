@@ -45,8 +45,8 @@ final class MetadataService implements BindableService {
         CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
                 ? api.autoCreate(call, request.getTopicsList())
                 : CompletableFuture.completedFuture(Map.of());
-        return created.thenCompose(failures ->
-                Futures.of(() -> response(request, call.listener(), api.describe(call, request.getTopicsList()), failures)));
+        return created.thenCompose(failures -> Futures.of(
+                () -> response(request, call.listener(), api.describe(call, request.getTopicsList()), failures)));
     }
 
     private GetMetadataResponse response(

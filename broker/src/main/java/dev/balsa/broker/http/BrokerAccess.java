@@ -59,11 +59,7 @@ public final class BrokerAccess {
      * @throws FailureException if the credentials are missing or invalid
      */
     RequestContext context(Request request, Duration timeout) throws FailureException {
-        return new HttpCall(
-                logins.authenticate(request, timeout),
-                request,
-                timeout,
-                new MemoryAccount(memory, shares));
+        return new HttpCall(logins.authenticate(request, timeout), request, timeout, new MemoryAccount(memory, shares));
     }
 
     /**

@@ -44,7 +44,12 @@ final class BudgetedConnector extends ServerConnector {
     private final Map<SelectableChannel, Admission> admissions = new ConcurrentHashMap<>();
 
     /** @param tls null for plaintext */
-    BudgetedConnector(Server server, TcpKeepalive keepalive, HttpBudget budget, @Nullable ListenerTls tls, WrongPortLog wrongPorts) {
+    BudgetedConnector(
+            Server server,
+            TcpKeepalive keepalive,
+            HttpBudget budget,
+            @Nullable ListenerTls tls,
+            WrongPortLog wrongPorts) {
         super(server, 1, 1, HttpProtocols.factories(tls));
         this.budget = budget;
         this.wrongPorts = tls != null && tls.servesPlaintext() ? WrongPortLog.silent() : wrongPorts;

@@ -60,7 +60,14 @@ public final class HttpListener {
             Endpoint endpoint, NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions)
             throws IOException {
         return start(
-                endpoint, TcpKeepalive.DEFAULT, null, WrongPortLog.silent(), new HttpBudget(System::nanoTime), node, metrics, extensions);
+                endpoint,
+                TcpKeepalive.DEFAULT,
+                null,
+                WrongPortLog.silent(),
+                new HttpBudget(System::nanoTime),
+                node,
+                metrics,
+                extensions);
     }
 
     /**

@@ -81,8 +81,7 @@ final class HttpLogins {
     }
 
     /** Blocks while a password or token is verified. */
-    Principal authenticate(Request request, Duration timeout)
-            throws FailureException {
+    Principal authenticate(Request request, Duration timeout) throws FailureException {
         try {
             return logIn(request, timeout).get();
         } catch (ExecutionException e) {

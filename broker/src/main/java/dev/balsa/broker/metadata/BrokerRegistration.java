@@ -44,7 +44,15 @@ public record BrokerRegistration(
             String rack,
             boolean controllerOnly,
             FeatureRange features) {
-        this(id, incarnation, List.of(new AdvertisedListener("GRPC", ListenerProtocol.GRPC, SecurityProtocol.PLAINTEXT, endpoint)), peerEndpoint, rack, controllerOnly, features, Map.of());
+        this(
+                id,
+                incarnation,
+                List.of(new AdvertisedListener("GRPC", ListenerProtocol.GRPC, SecurityProtocol.PLAINTEXT, endpoint)),
+                peerEndpoint,
+                rack,
+                controllerOnly,
+                features,
+                Map.of());
     }
 
     /** The registration of a broker of this version with one plaintext gRPC listener. */
@@ -83,7 +91,8 @@ public record BrokerRegistration(
         return BrokerRegistered.newBuilder()
                 .setBrokerId(id)
                 .setIncarnation(Ids.toMessage(incarnation))
-                .addAllListeners(listeners.stream().map(AdvertisedListener::toMessage).toList())
+                .addAllListeners(
+                        listeners.stream().map(AdvertisedListener::toMessage).toList())
                 .setPeerEndpoint(peerEndpoint)
                 .setRack(rack)
                 .setControllerOnly(controllerOnly)

@@ -155,7 +155,8 @@ public enum Metric {
             "limit"),
     LIMIT_REJECTIONS(Type.COUNTER, "Requests and connections that a limit has rejected.", "limit"),
     CERTIFICATE_REMAINING_SECONDS(
-            Type.GAUGE, "Time until the first of this node's certificates, or a CA that it needs, expires. +Inf without TLS."),
+            Type.GAUGE,
+            "Time until the first of this node's certificates, or a CA that it needs, expires. +Inf without TLS."),
     DEPLOYMENT_PROBLEMS(
             Type.GAUGE,
             "Problems and warnings of balsa cluster health about racks, advertised addresses and this node's certificates.",

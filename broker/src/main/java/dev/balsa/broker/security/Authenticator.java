@@ -217,7 +217,8 @@ public final class Authenticator {
         validate(tls, client);
         X509Certificate certificate = client.chain().getFirst();
         return principal(tls.userName(certificate)
-                .orElseThrow(() -> invalid("the subject " + Printable.of(certificate.getSubjectX500Principal().getName())
+                .orElseThrow(() -> invalid("the subject "
+                        + Printable.of(certificate.getSubjectX500Principal().getName())
                         + " matches none of ssl.principal.mapping.rules; use another certificate, or add a rule")));
     }
 

@@ -32,11 +32,13 @@ public record CertificateNames(boolean usesCommonNames) {
                         acls.stream().map(acl -> new Principal(acl.principal(), 0).userName()),
                         quotas.stream()
                                 .filter(quota -> !quota.values().isEmpty())
-                                .flatMap(quota -> Stream.ofNullable(quota.entity().user())))
-                .flatMap(user -> commonName(user)
-                        .filter(_ -> security.user(user) == null)
-                        .map(name -> advice(user, name))
-                        .stream())
+                                .flatMap(quota ->
+                                        Stream.ofNullable(quota.entity().user())))
+                .flatMap(user ->
+                        commonName(user)
+                                .filter(_ -> security.user(user) == null)
+                                .map(name -> advice(user, name))
+                                .stream())
                 .findFirst();
     }
 
@@ -55,7 +57,9 @@ public record CertificateNames(boolean usesCommonNames) {
     }
 
     private static String advice(String user, String commonName) {
-        return "User:" + Printable.of(user) + " matches no certificate, because the brokers name one by its common name; use User:"
-                + Printable.of(commonName) + ", or set ssl.principal.mapping.rules=DEFAULT to use whole subjects as Kafka does";
+        return "User:" + Printable.of(user)
+                + " matches no certificate, because the brokers name one by its common name; use User:"
+                + Printable.of(commonName)
+                + ", or set ssl.principal.mapping.rules=DEFAULT to use whole subjects as Kafka does";
     }
 }

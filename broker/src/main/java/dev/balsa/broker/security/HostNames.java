@@ -20,7 +20,9 @@ public final class HostNames {
     public static boolean matches(X509Certificate certificate, String host) {
         Optional<InetAddress> address = literal(host);
         if (address.isPresent()) {
-            return names(certificate, IP_ADDRESS).stream().map(HostNames::literal).anyMatch(address::equals);
+            return names(certificate, IP_ADDRESS).stream()
+                    .map(HostNames::literal)
+                    .anyMatch(address::equals);
         }
         String name = host.replaceFirst("[.]$", "");
         String wildcard = name.replaceFirst("^[^.]+[.]", "*.");

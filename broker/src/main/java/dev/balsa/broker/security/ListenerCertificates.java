@@ -32,7 +32,8 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
         List<X509Certificate> path = new ArrayList<>(List.of(chain.getFirst()));
         while (issuer(path.getLast(), trusted).isEmpty()) {
             Optional<X509Certificate> next = issuer(path.getLast(), chain)
-                    .filter(ca -> !path.contains(ca) && !ca.getSubjectX500Principal().equals(ca.getIssuerX500Principal()));
+                    .filter(ca ->
+                            !path.contains(ca) && !ca.getSubjectX500Principal().equals(ca.getIssuerX500Principal()));
             if (next.isEmpty()) {
                 break;
             }
@@ -47,7 +48,9 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
      */
     public List<X509Certificate> authorities() {
         List<X509Certificate> path = path();
-        return Stream.of(issuer(path.getLast(), trusted).or(() -> issuer(path.getLast(), chain)), trusted.stream().max(BY_EXPIRY))
+        return Stream.of(
+                        issuer(path.getLast(), trusted).or(() -> issuer(path.getLast(), chain)),
+                        trusted.stream().max(BY_EXPIRY))
                 .flatMap(Optional::stream)
                 .filter(ca -> !path.contains(ca))
                 .distinct()
@@ -56,7 +59,9 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
 
     /** When the first certificate of the {@link #path} or the {@link #authorities} expires. */
     Instant expiry() {
-        return expiryOf(Stream.concat(path().stream(), authorities().stream()).min(BY_EXPIRY).orElseThrow());
+        return expiryOf(Stream.concat(path().stream(), authorities().stream())
+                .min(BY_EXPIRY)
+                .orElseThrow());
     }
 
     /** Whether the extended key usage allows a server to present the certificate. */
@@ -71,7 +76,8 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
 
     private static Optional<X509Certificate> issuer(X509Certificate certificate, List<X509Certificate> candidates) {
         return candidates.stream()
-                .filter(ca -> ca.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()) && hasSigned(ca, certificate))
+                .filter(ca -> ca.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())
+                        && hasSigned(ca, certificate))
                 .max(BY_EXPIRY);
     }
 

@@ -90,7 +90,9 @@ public final class ListenerClients {
         /** Takes no lock if the client is that of the previous request. */
         public void onRequest(Principal principal, String clientId) {
             Client last = current;
-            if (last != null && last.principal().equals(principal.name()) && last.clientId().equals(shortened(clientId))) {
+            if (last != null
+                    && last.principal().equals(principal.name())
+                    && last.clientId().equals(shortened(clientId))) {
                 return;
             }
             Client next = client(host, principal.name(), clientId);

@@ -9,4 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for plaintext
  */
 public record ListenerSecurity(
-        String name, @Nullable ListenerTls tls, Authenticator authenticator, WrongPortLog wrongPorts, ListenerClients clients) {}
+        String name,
+        @Nullable ListenerTls tls,
+        Authenticator authenticator,
+        WrongPortLog wrongPorts,
+        ListenerClients clients) {}

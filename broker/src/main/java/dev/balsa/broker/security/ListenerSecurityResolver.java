@@ -100,11 +100,12 @@ record ListenerSecurityResolver(
         if (config.get(TlsKeys.METHODS).isEmpty()) {
             problems.add(methods + " is empty; name at least one method, or anonymous");
         } else if (settings.wantsCertificate() && !protocol.usesTls()) {
-            problems.add(listener + ", but a client certificate needs TLS; set ssl.certificate.location and make it SSL,"
+            problems.add(listener
+                    + ", but a client certificate needs TLS; set ssl.certificate.location and make it SSL,"
                     + " or correct " + (settings.requiresCertificate() ? option(TlsKeys.CLIENT_AUTH) : methods));
         } else if (hasLogins && isImplied && !protocol.usesTls()) {
-            problems.add(methods + " needs TLS on the listener " + name + "; set ssl.certificate.location, or add " + name
-                    + ":SASL_PLAINTEXT to listener.security.protocol.map");
+            problems.add(methods + " needs TLS on the listener " + name + "; set ssl.certificate.location, or add "
+                    + name + ":SASL_PLAINTEXT to listener.security.protocol.map");
         } else if (hasLogins && !protocol.usesSasl()) {
             problems.add(listener + ", but " + methods + " names password or jwt; make it SASL_" + protocol
                     + " in listener.security.protocol.map");
@@ -126,7 +127,9 @@ record ListenerSecurityResolver(
         Optional<Path> key = config.get(TlsKeys.KEY);
         if (protocol.usesTls() && certificate.isPresent() && key.isPresent()) {
             return new Tls(
-                    certificate.get(), key.get(), config.get(TlsKeys.CLIENT_CA).orElse(null),
+                    certificate.get(),
+                    key.get(),
+                    config.get(TlsKeys.CLIENT_CA).orElse(null),
                     config.get(TlsKeys.PRINCIPAL_RULES).orElse(null),
                     name.equalsIgnoreCase(ListenerConfig.HTTP) && config.get(TlsKeys.HTTP_PLAINTEXT_ENABLE));
         }
@@ -151,7 +154,8 @@ record ListenerSecurityResolver(
         }
         String keys = config.get(TlsKeys.JWKS_URL);
         if (!keys.startsWith("https:") && !keys.startsWith("file:")) {
-            problems.add("the listener " + name + " accepts tokens; set " + option(TlsKeys.JWKS_URL) + " to an https: or file: URL");
+            problems.add("the listener " + name + " accepts tokens; set " + option(TlsKeys.JWKS_URL)
+                    + " to an https: or file: URL");
             return null;
         }
         try {
@@ -159,7 +163,8 @@ record ListenerSecurityResolver(
                     URI.create(keys).toURL(),
                     config.get(TlsKeys.JWT_ISSUER),
                     config.get(TlsKeys.JWT_AUDIENCE),
-                    config.get(TlsKeys.JWT_PRINCIPAL_CLAIM), config.get(TlsKeys.JWT_PRINCIPAL_PREFIX));
+                    config.get(TlsKeys.JWT_PRINCIPAL_CLAIM),
+                    config.get(TlsKeys.JWT_PRINCIPAL_PREFIX));
         } catch (MalformedURLException | IllegalArgumentException e) {
             problems.add(option(TlsKeys.JWKS_URL) + " is malformed: " + e.getMessage());
             return null;

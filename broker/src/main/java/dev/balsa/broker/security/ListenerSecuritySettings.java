@@ -33,7 +33,12 @@ public record ListenerSecuritySettings(
      * @param principalRules null if a client is known by the common name of its certificate
      * @param servesPlaintext whether the port also serves anonymous clients without TLS, which only HTTP can
      */
-    public record Tls(Path certificate, Path key, @Nullable Path clientCa, @Nullable PrincipalRules principalRules, boolean servesPlaintext) {
+    public record Tls(
+            Path certificate,
+            Path key,
+            @Nullable Path clientCa,
+            @Nullable PrincipalRules principalRules,
+            boolean servesPlaintext) {
         List<Path> files() {
             return Stream.concat(Stream.of(certificate, key), Stream.ofNullable(clientCa))
                     .toList();

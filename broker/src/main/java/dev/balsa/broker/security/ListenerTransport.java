@@ -43,7 +43,10 @@ public final class ListenerTransport {
 
     /** Serves both TLS and plaintext, whichever a connection starts with. */
     public static NettyServerBuilder withOptionalTls(
-            InetSocketAddress address, SslContext tls, ChannelFactory<? extends ServerChannel> listeners, int maxFramesPerRead) {
+            InetSocketAddress address,
+            SslContext tls,
+            ChannelFactory<? extends ServerChannel> listeners,
+            int maxFramesPerRead) {
         return NettyServerBuilder.forAddress(address, InsecureServerCredentials.create())
                 .channelFactory(prepending(() -> new OptionalTls(tls), listeners))
                 .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));

@@ -35,9 +35,12 @@ public record PeerPolicy(List<X509Certificate> peerCas, List<X509Certificate> cl
         return byCa.isPresent() ? byCa : check(trust(_ -> {}), chain, true);
     }
 
-    private static Optional<Rejection> check(X509TrustManager trust, List<X509Certificate> chain, boolean needsRestart) {
+    private static Optional<Rejection> check(
+            X509TrustManager trust, List<X509Certificate> chain, boolean needsRestart) {
         try {
-            trust.checkClientTrusted(chain.toArray(X509Certificate[]::new), chain.getFirst().getPublicKey().getAlgorithm());
+            trust.checkClientTrusted(
+                    chain.toArray(X509Certificate[]::new),
+                    chain.getFirst().getPublicKey().getAlgorithm());
             return Optional.empty();
         } catch (CertificateException e) {
             return HandshakeErrors.isOutsideValidity(e)

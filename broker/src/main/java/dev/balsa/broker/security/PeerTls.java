@@ -1,7 +1,7 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.ListenerConfig;
+import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.HandshakeErrors;
@@ -27,7 +27,8 @@ public final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
     private static final long REJECTION_LOG_INTERVAL_MS = 5_000;
 
-    private record Contexts(SslContext listener, SslContext channels, ListenerCertificates certificates, PeerPolicy policy) {}
+    private record Contexts(
+            SslContext listener, SslContext channels, ListenerCertificates certificates, PeerPolicy policy) {}
 
     private final PeerTlsMode mode;
     private final InstantSource clock;
@@ -38,7 +39,8 @@ public final class PeerTls {
     PeerTls(SecuritySettings.PeerFiles files, InstantSource clock) throws IOException {
         this.mode = files.mode();
         this.clock = clock;
-        contexts = new TlsFiles<>(ListenerConfig.PEER, new Reloadable<>(files.files(), () -> load(files)), Contexts::certificates, clock);
+        contexts = new TlsFiles<>(
+                ListenerConfig.PEER, new Reloadable<>(files.files(), () -> load(files)), Contexts::certificates, clock);
     }
 
     /** Whether the peer listener also serves plaintext, and so anyone. */
@@ -53,7 +55,9 @@ public final class PeerTls {
 
     /** With TLS, presents this broker's certificate, and accepts only that of a broker on the dialed host. */
     public ChannelSecurity channels() {
-        return mode == PeerTlsMode.ACCEPT ? ChannelSecurity.PLAINTEXT : new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
+        return mode == PeerTlsMode.ACCEPT
+                ? ChannelSecurity.PLAINTEXT
+                : new ChannelSecurity(new CurrentSslContext(() -> contexts.get().channels()), null);
     }
 
     /** The certificate in use, followed by any intermediate CAs. */

@@ -24,9 +24,12 @@ import org.jspecify.annotations.Nullable;
  * @param peerTls null if brokers connect to each other in plaintext
  */
 public record SecuritySettings(
-        Map<String, ListenerSecuritySettings> listeners, @Nullable PeerFiles peerTls, int reloadIntervalMs) {
+        Map<String, ListenerSecuritySettings> listeners,
+        @Nullable PeerFiles peerTls,
+        int reloadIntervalMs) {
     /** @param clientCas the CAs of all client listeners, whose certificates must not pass for a broker's */
-    public record PeerFiles(Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas, PeerTlsMode mode) {
+    public record PeerFiles(
+            Path certificate, Path key, Path ca, Set<String> names, List<Path> clientCas, PeerTlsMode mode) {
         List<Path> files() {
             return Stream.concat(Stream.of(certificate, key, ca), clientCas.stream())
                     .toList();
@@ -67,7 +70,8 @@ public record SecuritySettings(
         Optional<Path> certificate = config.get(TlsKeys.PEER_CERTIFICATE).or(() -> config.get(TlsKeys.CERTIFICATE));
         if (certificate.isEmpty()) {
             if (config.isSet(TlsKeys.PEER_MODE)) {
-                problems.add("peer.ssl.mode is set, but there is no certificate; set peer.ssl.certificate.location, or remove it");
+                problems.add(
+                        "peer.ssl.mode is set, but there is no certificate; set peer.ssl.certificate.location, or remove it");
             }
             requireWith(config, TlsKeys.PEER_CA, List.of(TlsKeys.PEER_CERTIFICATE), problems);
         }
@@ -77,7 +81,12 @@ public record SecuritySettings(
             return null;
         }
         return new PeerFiles(
-                certificate.get(), key.get(), ca.get(), Set.copyOf(config.get(TlsKeys.PEER_NAMES)), clientCas, config.get(TlsKeys.PEER_MODE));
+                certificate.get(),
+                key.get(),
+                ca.get(),
+                Set.copyOf(config.get(TlsKeys.PEER_NAMES)),
+                clientCas,
+                config.get(TlsKeys.PEER_MODE));
     }
 
     static void requireWith(

@@ -50,7 +50,8 @@ record TlsContexts(
                 server(
                                 own,
                                 clientCa == null ? clients : new ImmediateTrust(clientCa),
-                                settings.requiresCertificate() || settings.methods().equals(Set.of(AuthenticationMethod.CERTIFICATE))
+                                settings.requiresCertificate()
+                                                || settings.methods().equals(Set.of(AuthenticationMethod.CERTIFICATE))
                                         ? ClientAuth.REQUIRE
                                         : clientAuth)
                         .build(),

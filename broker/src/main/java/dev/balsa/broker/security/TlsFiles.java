@@ -27,7 +27,11 @@ final class TlsFiles<T> {
     private volatile @Nullable String lastProblem;
     private Instant nextExpiryWarning = Instant.MIN;
 
-    TlsFiles(String listener, Reloadable<T> contexts, Function<T, ListenerCertificates> certificates, InstantSource clock) {
+    TlsFiles(
+            String listener,
+            Reloadable<T> contexts,
+            Function<T, ListenerCertificates> certificates,
+            InstantSource clock) {
         this.listener = listener;
         this.contexts = contexts;
         this.certificates = certificates;
@@ -56,7 +60,8 @@ final class TlsFiles<T> {
     synchronized void reload() {
         try {
             if (contexts.reload()) {
-                LOG.info("Reloaded the TLS files of the listener {}; its certificate expires at {}", listener, expiry());
+                LOG.info(
+                        "Reloaded the TLS files of the listener {}; its certificate expires at {}", listener, expiry());
             }
             lastProblem = null;
         } catch (IOException | RuntimeException e) {

@@ -85,7 +85,9 @@ final class TokenVerifier {
             if (expiry == null || !(claims.getClaim(settings.principalClaim()) instanceof String user)) {
                 throw invalid("it needs the claims exp and " + settings.principalClaim());
             }
-            return new Token(settings.principalPrefix() + user, expiry.toInstant().plus(CLOCK_SKEW).toEpochMilli());
+            return new Token(
+                    settings.principalPrefix() + user,
+                    expiry.toInstant().plus(CLOCK_SKEW).toEpochMilli());
         } catch (ExpiredJWTException e) {
             throw new FailureException(ErrorReason.CREDENTIALS_EXPIRED, "the token has expired; obtain a new one");
         } catch (KeySourceException e) {

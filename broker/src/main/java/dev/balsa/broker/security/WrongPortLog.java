@@ -105,7 +105,9 @@ public final class WrongPortLog {
             return false;
         }
         if (reached == Listener.PEER) {
-            log(new Mistake(expectsTls ? "A broker without TLS" : "A broker with TLS", reached, PeerTlsMode.REMEDY), from);
+            log(
+                    new Mistake(expectsTls ? "A broker without TLS" : "A broker with TLS", reached, PeerTlsMode.REMEDY),
+                    from);
             return true;
         }
         log(

@@ -244,8 +244,14 @@ record ApplicationLayer(
                 faults,
                 new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(
-                        controller, propagation, access, settings.security().certificateNames(), context.dependencies().ids(), threads.calls()),
-                new ClientsApi(brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
+                        controller,
+                        propagation,
+                        access,
+                        settings.security().certificateNames(),
+                        context.dependencies().ids(),
+                        threads.calls()),
+                new ClientsApi(
+                        brokerId, security.clients(), metadata, peers.forwarding.groups(), threads.calls(), access),
                 access,
                 new Relay(peers.relay, memory),
                 new MaintenanceApi(controller, control.recovery, access));
@@ -257,7 +263,9 @@ record ApplicationLayer(
 
     private static void monitorSecurity(BrokerContext context, BrokerSecurity security, AccessControl access) {
         BrokerSettings settings = context.settings();
-        context.monitors().healthChecks.add(new SecurityHealth(settings.security(), access.settings(), security::tlsStatus));
+        context.monitors()
+                .healthChecks
+                .add(new SecurityHealth(settings.security(), access.settings(), security::tlsStatus));
         context.monitors().metrics.add(samples -> {
             samples.add(Metric.ACL_DENIALS, (double) access.audit().denials());
             for (ListenerConfig listener : settings.listeners()) {

@@ -93,7 +93,8 @@ public final class Broker implements AutoCloseable {
                             settings.config().get(BrokerKeys.METRICS_MAX_TOPICS),
                             topic -> image().topic(topic) != null);
             ApplicationLayer layer = ApplicationLayer.of(
-                    context, node.security(),
+                    context,
+                    node.security(),
                     metadata,
                     replication,
                     machines,
@@ -108,8 +109,7 @@ public final class Broker implements AutoCloseable {
                     ? null
                     : new BrokerMonitoring(
                             context,
-                            new BrokerAccess(
-                                    api, layer.memory(), node.security(), listeners.local),
+                            new BrokerAccess(api, layer.memory(), node.security(), listeners.local),
                             metadata,
                             replication,
                             machines,
@@ -133,7 +133,11 @@ public final class Broker implements AutoCloseable {
 
     /** The advertised address of the first gRPC listener, with the bound port. */
     Endpoint clientEndpoint() {
-        return listeners.advertised().stream().filter(listener -> listener.protocol() == ListenerProtocol.GRPC).map(listener -> Endpoint.parse(listener.endpoint())).findFirst().orElseThrow();
+        return listeners.advertised().stream()
+                .filter(listener -> listener.protocol() == ListenerProtocol.GRPC)
+                .map(listener -> Endpoint.parse(listener.endpoint()))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** The advertised address of the peer listener, with the bound port. */

@@ -113,7 +113,8 @@ public final class BrokerSettings {
         checkGroups(config, problems);
         List<ListenerConfig> listeners = ListenerConfig.all(config, problems);
         Endpoint peerListener = config.get(BrokerKeys.PEER_LISTENER);
-        if (peerListener.isWildcard() && config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isEmpty()) {
+        if (peerListener.isWildcard()
+                && config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isEmpty()) {
             problems.add("peer.listener=" + peerListener + " is a wildcard address; set advertised.peer.listener to an"
                     + " address that other hosts can reach");
         }
@@ -123,7 +124,11 @@ public final class BrokerSettings {
             throw new ConfigException(problems.stream().distinct().toList());
         }
         return new BrokerSettings(
-                config, addresses, listeners, security, Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
+                config,
+                addresses,
+                listeners,
+                security,
+                Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
     }
 
     /** Replaces {@code offsets.retention.minutes}, whose minimum is longer than a run of the simulator. */
@@ -222,8 +227,7 @@ public final class BrokerSettings {
     }
 
     AccessControl.Settings authorization() {
-        return new AccessControl.Settings(
-                Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS)));
+        return new AccessControl.Settings(Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS)));
     }
 
     boolean createsTopicsAutomatically() {
@@ -274,9 +278,12 @@ public final class BrokerSettings {
             String name = listener.name().equals(kind.name()) ? kind.option() : listener.name();
             addresses.merge(kind, listener.advertised() + " (" + name + ")", (one, other) -> one + " or " + other);
         }
-        addresses.put(WrongPortLog.Listener.PEER, advertisedPeerListener(peerListener().port()) + " (peer.listener)");
+        addresses.put(
+                WrongPortLog.Listener.PEER,
+                advertisedPeerListener(peerListener().port()) + " (peer.listener)");
         httpListener()
-                .map(http -> http.isWildcard() ? listeners.getFirst().advertised().withPort(http.port()) : http)
+                .map(http ->
+                        http.isWildcard() ? listeners.getFirst().advertised().withPort(http.port()) : http)
                 .ifPresent(http -> addresses.put(WrongPortLog.Listener.HTTP, http + " (http.listener)"));
         return addresses;
     }

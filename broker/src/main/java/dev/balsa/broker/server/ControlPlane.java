@@ -15,7 +15,6 @@ import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.cluster.health.LoadMonitor;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
-import dev.balsa.broker.cluster.health.RackHealth;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;

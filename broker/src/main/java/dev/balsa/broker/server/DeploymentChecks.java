@@ -18,7 +18,8 @@ final class DeploymentChecks {
 
     private DeploymentChecks() {}
 
-    static void register(BrokerContext context, BrokerSecurity security, MetadataSource metadata, ClusterAddresses peers) {
+    static void register(
+            BrokerContext context, BrokerSecurity security, MetadataSource metadata, ClusterAddresses peers) {
         Map<String, Endpoint> bound = new TreeMap<>();
         context.settings().listeners().forEach(listener -> bound.put(listener.name(), listener.address()));
         context.settings().httpListener().ifPresent(address -> bound.put(ListenerConfig.HTTP, address));
@@ -26,9 +27,14 @@ final class DeploymentChecks {
 
         var racks = new RackHealth(context.initialControllerIds());
         var addresses = new AddressHealth(metadata, bound);
-        var certificates = new CertificateHealth(security::tlsStatus, security::reloadSoon, metadata, context.dependencies().wallClock());
+        var certificates = new CertificateHealth(
+                security::tlsStatus,
+                security::reloadSoon,
+                metadata,
+                context.dependencies().wallClock());
         Monitors monitors = context.monitors();
-        monitors.healthChecks.addAll(List.of(racks, addresses, certificates, new PeerTrustHealth(security.peerTls(), peers)));
+        monitors.healthChecks.addAll(
+                List.of(racks, addresses, certificates, new PeerTrustHealth(security.peerTls(), peers)));
         monitors.metrics.add(new DeploymentMetrics(context.brokerId(), racks, addresses, certificates));
     }
 }

@@ -53,7 +53,8 @@ final class Listeners {
         connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
         readiness.publish(false);
         List<ListenerConfig> grpc = settings.listeners(ListenerProtocol.GRPC);
-        var addresses = new BrokerAddresses(layer.api().metadata()::broker, grpc.getFirst().name());
+        var addresses = new BrokerAddresses(
+                layer.api().metadata()::broker, grpc.getFirst().name());
         List<ServerServiceDefinition> clientServices = ClientServices.of(
                 layer.api(), control.peers.forwarding, context.threads().responses(), context.wallClock(), addresses);
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
@@ -63,7 +64,8 @@ final class Listeners {
             bindKafkaServer(listener, node, control, layer);
         }
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
-        services.add(ServerInterceptors.intercept(new MaintenanceService(layer.api().maintenance(), control.peers.maintenance), addresses));
+        services.add(ServerInterceptors.intercept(
+                new MaintenanceService(layer.api().maintenance(), control.peers.maintenance), addresses));
         local = new LocalServer(
                 settings.httpListener().isEmpty()
                         ? List.of()
@@ -142,7 +144,10 @@ final class Listeners {
     }
 
     private void bindGrpcServer(
-            ListenerConfig listener, ControlPlane control, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
+            ListenerConfig listener,
+            ControlPlane control,
+            ApplicationLayer layer,
+            List<ServerServiceDefinition> clientServices)
             throws IOException {
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder = context.network()
@@ -182,7 +187,8 @@ final class Listeners {
         api.stopWaiting();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
-        long deadlineNanos = context.clock().nanos() + settings.shutdownTimeout().toNanos();
+        long deadlineNanos =
+                context.clock().nanos() + settings.shutdownTimeout().toNanos();
         List<CompletableFuture<?>> drained = new ArrayList<>();
         for (Server server : grpcServers) {
             long remainingNanos = Math.max(0, deadlineNanos - context.clock().nanos());

@@ -64,14 +64,14 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
     }
 
     @Override
-    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies)
-            throws IOException {
+    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies) throws IOException {
         ListenerConfig listener = dependencies.config();
         ListenerExtension extension =
                 ServiceLoader.load(ListenerExtension.class).findFirst().orElse(null);
         if (extension == null) {
-            throw new IOException(listener.origin() + " is set, but the Kafka listener is not installed; add the balsa-kafka"
-                    + " jar to this broker's class path, or remove the option");
+            throw new IOException(
+                    listener.origin() + " is set, but the Kafka listener is not installed; add the balsa-kafka"
+                            + " jar to this broker's class path, or remove the option");
         }
         InetSocketAddress address = GrpcServers.address(listener.address());
         try {

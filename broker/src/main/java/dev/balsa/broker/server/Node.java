@@ -12,6 +12,7 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.peer.PeerRoutes;
+import dev.balsa.broker.peer.Traffic;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -20,7 +21,6 @@ import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.Provisioning;
 import dev.balsa.proto.internal.v1.NodeState;
-import dev.balsa.broker.peer.Traffic;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -240,7 +240,10 @@ public final class Node implements AutoCloseable {
                     prober,
                     dependencies.ids());
         }
-        LOG.info("Starting with {} and peer.listener={}", settings.listeners().stream().map(ListenerConfig::origin).collect(Collectors.joining(", ")), settings.peerListener());
+        LOG.info(
+                "Starting with {} and peer.listener={}",
+                settings.listeners().stream().map(ListenerConfig::origin).collect(Collectors.joining(", ")),
+                settings.peerListener());
         scheduleTicks(1, 0);
     }
 

@@ -49,7 +49,12 @@ final class NodeMonitoring implements NodeAccess {
         HttpListener listener = HttpListener.start(
                 endpoint,
                 ConnectionKeys.keepalive(access.config().forListener(ListenerConfig.HTTP)),
-                https, node.security().wrongPorts(), node.httpBudget(), access, access.metrics, extensions);
+                https,
+                node.security().wrongPorts(),
+                node.httpBudget(),
+                access,
+                access.metrics,
+                extensions);
         LOG.info(
                 "Serving the API, /metrics, /healthz and /readyz at {}://{}",
                 https == null ? "http" : "https",

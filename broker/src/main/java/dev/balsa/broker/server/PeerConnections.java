@@ -76,7 +76,8 @@ final class PeerConnections {
         forwarding = new ForwardingCalls(
                 new GrpcPeerCalls(handlers, openForClients("forwarded requests", Traffic.WRITES, registered), caller),
                 new GrpcPeerCalls(handlers, openForClients("forwarded fetches", Traffic.READS, registered), caller),
-                new GrpcPeerCalls(handlers, openForClients("forwarded group requests", Traffic.CALLS, registered), caller));
+                new GrpcPeerCalls(
+                        handlers, openForClients("forwarded group requests", Traffic.CALLS, registered), caller));
         // The Raft connections show that a restarted broker is back while this channel is still reconnecting.
         health = new GrpcPeerCalls(
                 handlers,
@@ -84,8 +85,7 @@ final class PeerConnections {
                 List.of(),
                 HealthPeers.MAX_REPORT_BYTES,
                 replication.transport::isConnected);
-        BrokerChannels unshared =
-                BrokerChannels.unshared(known, channels(Traffic.CALLS));
+        BrokerChannels unshared = BrokerChannels.unshared(known, channels(Traffic.CALLS));
         recovery = new GrpcPeerCalls(handlers, unshared, List.of(), RecoveryPeers.MAX_RESPONSE_BYTES, _ -> false);
         maintenance =
                 new GrpcPeerCalls(handlers, unshared, List.of(caller), RecoveryPeers.MAX_RESPONSE_BYTES, _ -> false);
@@ -111,7 +111,8 @@ final class PeerConnections {
                 detour -> replication.transport.states().stream()
                         .filter(peer -> peer.isConnected() && peer.endpoint().equals(detour.endpoint()))
                         .findFirst()
-                        .map(peer -> Objects.requireNonNull(onward.get(detour.traffic())).channel(peer.id())),
+                        .map(peer -> Objects.requireNonNull(onward.get(detour.traffic()))
+                                .channel(peer.id())),
                 memory);
     }
 

@@ -40,12 +40,14 @@ final class Replication {
 
     /** Stops with the transport. */
     final ScheduledExecutorService peerTimer;
+
     private final InSyncAnnouncer inSync;
     private final BrokerContext context;
     private final int maxBatchBytes;
     private volatile MetadataImage lastImage = MetadataImage.EMPTY;
 
-    Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerRoutes routes, PeerAdmission admission) {
+    Replication(
+            BrokerContext context, MetadataSource metadata, Prober prober, PeerRoutes routes, PeerAdmission admission) {
         this.context = context;
         BrokerPlatform platform = context.dependencies().platform();
         maxBatchBytes = BatchLimit.bytesFor(context.heap(), platform.directMemoryBytes());
@@ -56,8 +58,8 @@ final class Replication {
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         peerTimer = platform.timer("balsa-peers");
-        transport =
-                context.resources().add("peer transport", openTransport(routes, admission.withMaxBatchBytes(maxBatchBytes)));
+        transport = context.resources()
+                .add("peer transport", openTransport(routes, admission.withMaxBatchBytes(maxBatchBytes)));
         host = context.resources().add("Raft host", openHost(metadata));
         inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
     }

@@ -37,13 +37,15 @@ final class SecurityWarnings {
         ListenerSecuritySettings security = settings.security().listener(name);
         checkOwnIssuer(name, AuthenticationMethod.CERTIFICATE, TlsKeys.CLIENT_CA, TlsKeys.PRINCIPAL_RULES);
         checkOwnIssuer(name, AuthenticationMethod.JWT, TlsKeys.JWKS_URL, TlsKeys.JWT_PRINCIPAL_PREFIX);
-        if (security.tls() != null && !security.requiresCertificate()
+        if (security.tls() != null
+                && !security.requiresCertificate()
                 && settings.config().forListener(name).get(TlsKeys.CLIENT_AUTH).equals("required")) {
             warnings.add("As in Kafka, ssl.client.auth does not apply to the SASL_SSL listener " + name + "; set "
                     + ListenerKeys.prefixed(name, TlsKeys.CLIENT_AUTH) + " to required or none");
         }
         if (security.exposesSecrets(speaksKafka) && !name.equals(ListenerConfig.HTTP)) {
-            warnings.add("NO TLS: the listener " + name + " is SASL_PLAINTEXT, so a password or token sent to " + address
+            warnings.add("NO TLS: the listener " + name + " is SASL_PLAINTEXT, so a password or token sent to "
+                    + address
                     + " can be read on the network; make it SASL_SSL"
                     + (speaksKafka
                             ? ", or set " + ListenerKeys.prefixed(name, TlsKeys.SASL_MECHANISMS) + "=SCRAM-SHA-512"
@@ -53,7 +55,8 @@ final class SecurityWarnings {
                     + " can be read on the network; remove http.ssl.enable, or use a proxy that adds TLS");
         }
         if (security.tls() != null && security.isOpen()) {
-            warnings.add("NO TLS: " + address + " also serves plaintext, as User:ANONYMOUS; remove http.plaintext.enable");
+            warnings.add(
+                    "NO TLS: " + address + " also serves plaintext, as User:ANONYMOUS; remove http.plaintext.enable");
         }
         if (!security.allowsAnonymous() || address.isLoopback()) {
             return;
@@ -76,7 +79,8 @@ final class SecurityWarnings {
                 && !config.forListener(name).text(issuer).equals(config.text(issuer))
                 && !config.isSetFor(name, names)) {
             warnings.add("SHARED NAMES: the issuer in " + ListenerKeys.prefixed(name, issuer)
-                    + " can name any user, even a super user; if it must not, set " + ListenerKeys.prefixed(name, names));
+                    + " can name any user, even a super user; if it must not, set "
+                    + ListenerKeys.prefixed(name, names));
         }
     }
 

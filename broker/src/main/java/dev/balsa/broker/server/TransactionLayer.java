@@ -43,8 +43,8 @@ record TransactionLayer(
         var router =
                 new TransactionRouter(brokerId, topic, control.leaders, machines.transactions, metadata, producerIds);
         var registrar = new ParticipantRegistrar(router, peers, context.clock());
-        var markers = new MarkerRouter(
-                brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
+        var markers =
+                new MarkerRouter(brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
         var unfinished =
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);

@@ -1,8 +1,5 @@
 package dev.balsa.broker.controller;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.balsa.broker.cluster.health.Problem;
-import dev.balsa.broker.cluster.health.RackHealth;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -11,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.cluster.health.Problem;
+import dev.balsa.broker.cluster.health.RackHealth;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
@@ -39,6 +38,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs membership requests to completion against a model in which the test plays the partition leaders. */
@@ -105,7 +105,8 @@ class MembershipControlTest {
                                 one.topic(),
                                 one.partition().partition(),
                                 one.partition().currentBrokers()))
-                        .toList(), Map.of());
+                        .toList(),
+                Map.of());
     }
 
     private void request(MembershipRequest request) throws FailureException {

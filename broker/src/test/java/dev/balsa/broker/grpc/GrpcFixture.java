@@ -70,7 +70,8 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     private final List<Server> servers = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     final ManagedChannel channel;
-    private final BrokerAddresses addresses = new BrokerAddresses(id -> new BrokerRegistration(id, new UUID(id, id), "broker" + id + ":9092", "p:1", "", false), "GRPC");
+    private final BrokerAddresses addresses = new BrokerAddresses(
+            id -> new BrokerRegistration(id, new UUID(id, id), "broker" + id + ":9092", "p:1", "", false), "GRPC");
     private long nextProducerId = 1_000;
 
     GrpcFixture() throws IOException {

@@ -130,7 +130,11 @@ public final class RandomMetadataRecords {
         return new BrokerRegistration(
                 id,
                 incarnation,
-                Stream.of(ListenerProtocol.values()).limit(1 + random.nextInt(2)).map(protocol -> new AdvertisedListener(protocol.name(), protocol, SecurityProtocol.SSL, host + ":" + random.nextInt(65_536))).toList(),
+                Stream.of(ListenerProtocol.values())
+                        .limit(1 + random.nextInt(2))
+                        .map(protocol -> new AdvertisedListener(
+                                protocol.name(), protocol, SecurityProtocol.SSL, host + ":" + random.nextInt(65_536)))
+                        .toList(),
                 host + ":1",
                 random.nextBoolean() ? "" : "r" + random.nextInt(3),
                 random.nextInt(4) == 0,

@@ -45,7 +45,8 @@ class ListenerClientsTest {
         }
         assertEquals(ListenerClients.MAX_DISCONNECTED + 2, clients.list().size());
         assertTrue(clients.list().contains(new Use(SHOP, 1, 0)));
-        assertTrue(clients.list().stream().allMatch(use -> use.client().clientId().matches(".{1,128}")));
+        assertTrue(
+                clients.list().stream().allMatch(use -> use.client().clientId().matches(".{1,128}")));
         assertTrue(clients.hasForgotten());
     }
 }

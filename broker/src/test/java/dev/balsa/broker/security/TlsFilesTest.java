@@ -106,7 +106,8 @@ class TlsFilesTest {
 
     private static void assertProblem(Map<String, String> options, String expected) throws ConfigException {
         List<String> problems = new ArrayList<>();
-        BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
+        BrokerConfig config =
+                new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
         SecuritySettings.of(config, ListenerConfig.all(config), problems);
         assertTrue(problems.toString().contains(expected), problems::toString);
     }

@@ -383,7 +383,8 @@ class AuthorizationMatrixTest {
 
     @Test
     void aClientCannotClaimAPrincipalAsAForwardingBrokerDoes() {
-        var call = cluster.open(1, ANONYMOUS, SecurityServiceGrpc.getGetPrincipalMethod(), AuthorizedCluster.forwardedForAdmin());
+        var call = cluster.open(
+                1, ANONYMOUS, SecurityServiceGrpc.getGetPrincipalMethod(), AuthorizedCluster.forwardedForAdmin());
         call.send("");
         call.halfClose();
         assertEquals("User:ANONYMOUS", call.response().getPrincipal());

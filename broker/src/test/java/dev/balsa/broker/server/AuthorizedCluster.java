@@ -56,7 +56,8 @@ final class AuthorizedCluster implements AutoCloseable {
     }
 
     /** @param own the options that differ between the brokers */
-    AuthorizedCluster(Path directory, Consumer<LocalBrokers> configure, IntFunction<Map<String, String>> own) throws Exception {
+    AuthorizedCluster(Path directory, Consumer<LocalBrokers> configure, IntFunction<Map<String, String>> own)
+            throws Exception {
         CertificateAuthority authority = CertificateAuthority.openOrCreate(directory.resolve("certificates"));
         CertificateAuthority.Issued broker =
                 authority.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(365)));
@@ -187,7 +188,9 @@ final class AuthorizedCluster implements AutoCloseable {
                 Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER),
                 ("User:" + ADMIN).getBytes(StandardCharsets.UTF_8));
         headers.put(Metadata.Key.of("balsa-credential-id", Metadata.ASCII_STRING_MARSHALLER), "0");
-        headers.put(Metadata.Key.of("balsa-expires-at-ms", Metadata.ASCII_STRING_MARSHALLER), Long.toString(Long.MAX_VALUE));
+        headers.put(
+                Metadata.Key.of("balsa-expires-at-ms", Metadata.ASCII_STRING_MARSHALLER),
+                Long.toString(Long.MAX_VALUE));
         return headers;
     }
 

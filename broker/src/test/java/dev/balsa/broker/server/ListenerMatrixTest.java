@@ -76,12 +76,18 @@ class ListenerMatrixTest {
                         .option("peer.ssl.ca.location", peerCas.toString())
                         .option("http.plaintext.enable", "true")
                         .option("listener.name.ssl.ssl.client.auth", "required")
-                        .option("listener.name.ssl.ssl.ca.location", sslCa.certificateFile().toString())
+                        .option(
+                                "listener.name.ssl.ssl.ca.location",
+                                sslCa.certificateFile().toString())
                         .option("listener.name.sasl_ssl.authentication.methods", "password,certificate")
-                        .option("listener.name.sasl_ssl.ssl.ca.location", saslCa.certificateFile().toString()),
+                        .option(
+                                "listener.name.sasl_ssl.ssl.ca.location",
+                                saslCa.certificateFile().toString()),
                 id -> Map.of(
                         "listeners",
-                        LISTENERS.stream().map(name -> name + "://127.0.0.1:" + port(name, id)).collect(Collectors.joining(","))));
+                        LISTENERS.stream()
+                                .map(name -> name + "://127.0.0.1:" + port(name, id))
+                                .collect(Collectors.joining(","))));
         matrix.prepare(cluster);
     }
 
@@ -123,7 +129,8 @@ class ListenerMatrixTest {
 
     private Stream<DynamicTest> withPasswords(String listener, Map<String, String> tls) throws Exception {
         return matrix.checkOver(
-                (broker, user, method, request) -> call(port(listener, broker), tls, forging(named(user)), method, request),
+                (broker, user, method, request) ->
+                        call(port(listener, broker), tls, forging(named(user)), method, request),
                 _ -> true);
     }
 
@@ -150,15 +157,18 @@ class ListenerMatrixTest {
         assertEquals("User:admin", identity(peerPort, tls(brokerCa.issue("peer", hosts, LATER)), ANONYMOUS));
 
         assertEquals("[TLS_REQUIRED]", identity(peerPort, Map.of(), ANONYMOUS));
-        for (var client : List.of(tls(), tls(sslCa.issue("peer", hosts, LATER)), tls(saslCa.issue("peer", hosts, LATER)))) {
+        for (var client :
+                List.of(tls(), tls(sslCa.issue("peer", hosts, LATER)), tls(saslCa.issue("peer", hosts, LATER)))) {
             assertFalse(identity(peerPort, client, ANONYMOUS).contains("User:"), client::toString);
         }
     }
 
     @Test
     void plaintextHttpIsAnonymousAndListedApart() {
-        try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            var channel = new JsonChannel(http, URI.create("http://127.0.0.1:" + cluster.brokers().frontEndPort(2)));
+        try (HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            var channel = new JsonChannel(
+                    http, URI.create("http://127.0.0.1:" + cluster.brokers().frontEndPort(2)));
             var call = new RecordedCall<>(channel, SecurityServiceGrpc.getGetPrincipalMethod(), forging(ADMIN));
             call.send("");
             assertEquals("User:ANONYMOUS", call.response().getPrincipal());
@@ -166,9 +176,12 @@ class ListenerMatrixTest {
         var secure = cluster.callOverHttp(3, ADMIN, SecurityServiceGrpc.getGetPrincipalMethod(), "");
         assertEquals("User:admin", secure.response().getPrincipal());
 
-        Map.of("http", "User:ANONYMOUS", "https", "User:admin").forEach((listener, principal) -> assertEquals(
-                List.of(principal),
-                cluster.admin().security().listClients(listener).clients().stream().map(ClientListing.Client::principal).toList()));
+        Map.of("http", "User:ANONYMOUS", "https", "User:admin")
+                .forEach((listener, principal) -> assertEquals(
+                        List.of(principal),
+                        cluster.admin().security().listClients(listener).clients().stream()
+                                .map(ClientListing.Client::principal)
+                                .toList()));
         assertThrows(BalsaException.class, () -> cluster.admin().security().listClients("htp"));
     }
 
@@ -178,15 +191,22 @@ class ListenerMatrixTest {
         int leader = cluster.leader("orders");
         var fetch = FetchServiceGrpc.getFetchMethod();
         String open = "no_forward: true session {} partitions {target {topic: 'orders'}}";
-        int id = call(port("SASL_SSL", leader), tls(), forging(ADMIN), fetch, open).response().getSessionId();
+        int id = call(port("SASL_SSL", leader), tls(), forging(ADMIN), fetch, open)
+                .response()
+                .getSessionId();
         String next = "no_forward: true session {id: " + id + " epoch: 1}";
         String close = "no_forward: true session {id: " + id + " epoch: -1}";
 
         assertEquals(
-                Set.of("FETCH_SESSION_NOT_FOUND"), call(port("PLAINTEXT", leader), Map.of(), forging(ADMIN), fetch, next).errors());
+                Set.of("FETCH_SESSION_NOT_FOUND"),
+                call(port("PLAINTEXT", leader), Map.of(), forging(ADMIN), fetch, next)
+                        .errors());
         call(port("PLAINTEXT", leader), Map.of(), forging(ADMIN), fetch, close).response();
 
-        assertEquals(Set.of(), call(port("SASL_SSL", leader), tls(), forging(ADMIN), fetch, next).errors());
+        assertEquals(
+                Set.of(),
+                call(port("SASL_SSL", leader), tls(), forging(ADMIN), fetch, next)
+                        .errors());
     }
 
     private void lendRightsToAnonymous(String user) {
@@ -194,11 +214,13 @@ class ListenerMatrixTest {
         List<AclBinding> wanted = security.listAcls().stream()
                 .filter(acl -> acl.principal().equals("User:" + user))
                 .map(acl -> {
-                    AclBinding allowed = AclBinding.allow("User:ANONYMOUS", acl.operation(), acl.resourceType(), acl.resourceName());
+                    AclBinding allowed =
+                            AclBinding.allow("User:ANONYMOUS", acl.operation(), acl.resourceType(), acl.resourceName());
                     return acl.permission() == AclBinding.Permission.DENY ? allowed.denied() : allowed;
                 })
                 .toList();
-        List<AclBinding> removed = lent.stream().filter(acl -> !wanted.contains(acl)).toList();
+        List<AclBinding> removed =
+                lent.stream().filter(acl -> !wanted.contains(acl)).toList();
         if (!removed.isEmpty()) {
             security.deleteAcls(removed);
         }
@@ -224,13 +246,17 @@ class ListenerMatrixTest {
     /** Returns the principal, or the errors. */
     private String identity(int port, Map<String, String> tls, String user) {
         var call = call(port, tls, forging(user), SecurityServiceGrpc.getGetPrincipalMethod(), "");
-        return call.errors().isEmpty() ? call.response().getPrincipal() : call.errors().toString();
+        return call.errors().isEmpty()
+                ? call.response().getPrincipal()
+                : call.errors().toString();
     }
 
     private <Q, R> RecordedCall<Q, R> call(
             int port, Map<String, String> tls, Metadata headers, MethodDescriptor<Q, R> method, String request) {
         ManagedChannel channel = channels.computeIfAbsent(
-                List.of(port, tls), _ -> GrpcChannels.builder("127.0.0.1:" + port, ClientSecurity.of(tls)).build());
+                List.of(port, tls),
+                _ -> GrpcChannels.builder("127.0.0.1:" + port, ClientSecurity.of(tls))
+                        .build());
         var call = new RecordedCall<>(channel, method, headers);
         call.send(request);
         call.halfClose();
@@ -246,7 +272,11 @@ class ListenerMatrixTest {
     }
 
     private Map<String, String> tls() {
-        return Map.of("security.protocol", "SSL", "ssl.ca.location", brokerCa.certificateFile().toString());
+        return Map.of(
+                "security.protocol",
+                "SSL",
+                "ssl.ca.location",
+                brokerCa.certificateFile().toString());
     }
 
     private Map<String, String> tls(CertificateAuthority.Issued own) {

@@ -72,7 +72,8 @@ class LogOnlyAclsTest {
     void everythingIsServedAndTheMissingRightsAreReported() {
         served(ANONYMOUS, ProduceServiceGrpc.getProduceMethod(), WRITE);
         served(ANONYMOUS, FetchServiceGrpc.getFetchMethod(), "partitions {target {topic: 'orders'}}");
-        assertEquals(1, served(ANONYMOUS, TopicServiceGrpc.getListTopicsMethod(), "").getTopicsCount());
+        assertEquals(
+                1, served(ANONYMOUS, TopicServiceGrpc.getListTopicsMethod(), "").getTopicsCount());
         served(ADMIN, QueueServiceGrpc.getCreateQueueMethod(), "group: 'workers' topic: 'orders'");
         assertEquals(
                 Set.of("ANONYMOUS CREATE", "ANONYMOUS WRITE", "ANONYMOUS READ"),
@@ -94,9 +95,11 @@ class LogOnlyAclsTest {
     void enforcementReachesForwardedCallsAndEarlierSubscriptions() throws Exception {
         var heartbeat = GroupServiceGrpc.getGroupHeartbeatMethod();
         var init = TransactionServiceGrpc.getInitTransactionsMethod();
-        cluster.addUser("shop", List.of(
-                AclBinding.allow("User:*", Operation.READ, ResourceType.GROUP, "billing"),
-                AclBinding.allow("User:shop", Operation.WRITE, ResourceType.TRANSACTIONAL_ID, "payments")));
+        cluster.addUser(
+                "shop",
+                List.of(
+                        AclBinding.allow("User:*", Operation.READ, ResourceType.GROUP, "billing"),
+                        AclBinding.allow("User:shop", Operation.WRITE, ResourceType.TRANSACTIONAL_ID, "payments")));
         served(ANONYMOUS, ProduceServiceGrpc.getProduceMethod(), WRITE);
         served(ANONYMOUS, init, "transactional_id: 'payments'");
         String member = "group: 'billing' member_id: 'm' session_timeout_ms: 600000 ";
@@ -110,13 +113,15 @@ class LogOnlyAclsTest {
             cluster.brokers().start(id);
             eventually(() -> assertEquals(
                     Set.of("TOPIC_AUTHORIZATION_FAILED"),
-                    cluster.call(id, ANONYMOUS, ProduceServiceGrpc.getProduceMethod(), WRITE).errors()));
+                    cluster.call(id, ANONYMOUS, ProduceServiceGrpc.getProduceMethod(), WRITE)
+                            .errors()));
         }
 
         served("shop", init, "transactional_id: 'payments'");
         eventually(() -> assertEquals(
                 Set.of("FENCED_MEMBER_EPOCH"),
-                cluster.call(1, ANONYMOUS, heartbeat, member + "member_epoch: " + joined.getMemberEpoch()).errors()));
+                cluster.call(1, ANONYMOUS, heartbeat, member + "member_epoch: " + joined.getMemberEpoch())
+                        .errors()));
         assertFalse(served(ANONYMOUS, heartbeat, join).toString().contains("orders"));
     }
 

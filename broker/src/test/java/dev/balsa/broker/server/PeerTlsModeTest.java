@@ -62,7 +62,8 @@ class PeerTlsModeTest {
             return Map.of();
         }
         CertificateAuthority ca = CertificateAuthority.openOrCreate(directory.resolve("ca"));
-        CertificateAuthority.Issued own = ca.issue("broker-" + id, List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
+        CertificateAuthority.Issued own =
+                ca.issue("broker-" + id, List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
         return Map.of(
                 "peer.ssl.mode", mode,
                 "peer.ssl.ca.location", ca.certificateFile().toString(),

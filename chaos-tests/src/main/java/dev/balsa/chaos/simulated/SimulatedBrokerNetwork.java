@@ -50,9 +50,9 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
     }
 
     @Override
-    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies)
-            throws IOException {
-        return SimulatedKafkaListener.bind(network, process, dependencies.config().address(), dependencies);
+    public ListenerExtension.Bound kafkaListener(ListenerDependencies dependencies) throws IOException {
+        return SimulatedKafkaListener.bind(
+                network, process, dependencies.config().address(), dependencies);
     }
 
     @Override

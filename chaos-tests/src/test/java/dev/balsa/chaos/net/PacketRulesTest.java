@@ -23,7 +23,8 @@ class PacketRulesTest {
     @Test
     void aShareOfThePacketsIsDropped() {
         rules.add(List.of(new PacketRules.Drop(254, 3, 25)));
-        assertEquals(List.of("ip saddr 10.213.7.254 ip daddr 10.213.7.3 numgen random mod 100 < 25 counter drop"), drops());
+        assertEquals(
+                List.of("ip saddr 10.213.7.254 ip daddr 10.213.7.3 numgen random mod 100 < 25 counter drop"), drops());
     }
 
     @Test

@@ -95,8 +95,12 @@ class PartialPartitionTest {
         BlockingKafkaConnection connection = cluster.kafka(broker);
         var metadata = (MetadataResponseData) connection.call(allTopics()).orElseThrow();
         assertEquals(cluster.running().size(), metadata.brokers().size());
-        metadata.topics().find("jobs").partitions().forEach(partition -> assertEquals(3, partition.isrNodes().size()));
-        var found = (FindCoordinatorResponseData) connection.call(findCoordinator()).orElseThrow();
+        metadata.topics()
+                .find("jobs")
+                .partitions()
+                .forEach(partition -> assertEquals(3, partition.isrNodes().size()));
+        var found =
+                (FindCoordinatorResponseData) connection.call(findCoordinator()).orElseThrow();
         assertEquals(0, found.coordinators().getFirst().errorCode());
         var create = new CreateTopicsRequestData();
         create.topics()
@@ -141,7 +145,11 @@ class PartialPartitionTest {
         String target = "target {topic: 'jobs' partition: " + partition + "}";
         String write = "writes {" + target + " records {records {value: 'v'}}}";
         String id = "'id-" + calls.via() + "-" + partition + "'";
-        int leader = calls.cluster().via(calls.via()).metadata("jobs", partition).getLeader().getLeaderId();
+        int leader = calls.cluster()
+                .via(calls.via())
+                .metadata("jobs", partition)
+                .getLeader()
+                .getLeaderId();
         succeeds(
                 new TextCalls(calls.cluster(), leader),
                 FetchServiceGrpc.getFetchMethod(),
@@ -153,13 +161,15 @@ class PartialPartitionTest {
         succeeds(
                 calls,
                 TransactionServiceGrpc.getWriteTransactionMethod(),
-                "transactional_id: %s sequence: 1 %s offsets {group: %s offsets {%s}}".formatted(id, write, id, target));
+                "transactional_id: %s sequence: 1 %s offsets {group: %s offsets {%s}}"
+                        .formatted(id, write, id, target));
         succeeds(
                 calls,
                 GroupServiceGrpc.getGroupHeartbeatMethod(),
                 "group: " + id + " member_id: 'm' subscription {topics: 'jobs'}");
         for (int i = 0; i < 2; i++) {
-            String receipt = calls.send(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 2000 max_records: 9 max_bytes: 1")
+            String receipt = calls.send(
+                            QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 2000 max_records: 9 max_bytes: 1")
                     .getDeliveries(0)
                     .getReceipt();
             succeeds(
@@ -233,14 +243,18 @@ class PartialPartitionTest {
 
         assertEquals(Set.of("NO_LEADER"), calls.errors(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 15000"));
         cluster.via(reachable).produce("jobs", 0, "job");
-        assertEquals(1, calls.send(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 1000").getDeliveriesCount());
+        assertEquals(
+                1,
+                calls.send(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 1000")
+                        .getDeliveriesCount());
 
         cluster.heal();
         cluster.eventually(() -> succeeds(calls, QueueServiceGrpc.getReceiveMethod(), QUEUE));
     }
 
     private static ScriptedCluster withQueue(int size, int replicas) {
-        ScriptedCluster cluster = new ScriptedCluster(size, 3).withKafkaListeners().startAll();
+        ScriptedCluster cluster =
+                new ScriptedCluster(size, 3).withKafkaListeners().startAll();
         TextCalls calls = TextCalls.of(cluster);
         cluster.via(1).createTopic("jobs", size, replicas);
         cluster.via(1).createTopic("dead", 1, replicas);

@@ -59,6 +59,7 @@ public final class BlockingKafkaConnection {
 
     private boolean hasResponse() {
         return received.size() > Integer.BYTES
-                && received.size() == Integer.BYTES + received.asReadOnlyByteBuffer().getInt();
+                && received.size()
+                        == Integer.BYTES + received.asReadOnlyByteBuffer().getInt();
     }
 }

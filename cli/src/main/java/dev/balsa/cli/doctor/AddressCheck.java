@@ -55,13 +55,16 @@ final class AddressCheck {
     /** Runs on a daemon thread, which is abandoned if it is not done in time. */
     CompletableFuture<Diagnosis> start() {
         return CompletableFuture.supplyAsync(
-                        () -> Optional.of(run()), Thread.ofPlatform().name("doctor-" + target.address()).daemon()::start)
-                .completeOnTimeout(Optional.empty(), (long) TIMEOUTS_PER_CHECK * client.timeoutMs(), TimeUnit.MILLISECONDS)
+                        () -> Optional.of(run()),
+                        Thread.ofPlatform().name("doctor-" + target.address()).daemon()::start)
+                .completeOnTimeout(
+                        Optional.empty(), (long) TIMEOUTS_PER_CHECK * client.timeoutMs(), TimeUnit.MILLISECONDS)
                 .thenApply(result -> result.orElseGet(() -> new Diagnosis.Failed(
                         target,
                         isResolved
                                 ? Dialer.silence(target)
-                                : new StepFailure(Step.DNS, "DNS does not respond", "check the resolver of this machine"))));
+                                : new StepFailure(
+                                        Step.DNS, "DNS does not respond", "check the resolver of this machine"))));
     }
 
     private Diagnosis run() {
@@ -117,7 +120,8 @@ final class AddressCheck {
                     Step.IDENTITY,
                     "the address leads to broker " + view.brokerId(),
                     target.isShared() && source.protocol() == ListenerProtocol.GRPC
-                            ? remedy + "; if it is a load balancer, set " + ClientSettings.SINGLE_ADDRESS + "=true in the clients"
+                            ? remedy + "; if it is a load balancer, set " + ClientSettings.SINGLE_ADDRESS
+                                    + "=true in the clients"
                             : remedy);
         }
         for (var told : view.addresses().entrySet()) {
@@ -133,7 +137,8 @@ final class AddressCheck {
 
     private ListenerView askKafka(Dialer dialer) throws StepFailure {
         Supplier<String> credentials = client.security().authorization();
-        try (Socket socket = dialer.open(ListenerProtocol.KAFKA, client.security().isEncrypted())) {
+        try (Socket socket =
+                dialer.open(ListenerProtocol.KAFKA, client.security().isEncrypted())) {
             if (credentials != null) {
                 String authorization = credentials.get();
                 kafka.logIn(socket, client.saslMechanism(authorization), authorization);
@@ -161,14 +166,18 @@ final class AddressCheck {
                     .withDeadlineAfter(client.timeoutMs(), TimeUnit.MILLISECONDS)
                     .getPrincipal(GetPrincipalRequest.getDefaultInstance())
                     .getPrincipal();
-            return view(principal, MetadataServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(client.timeoutMs(), TimeUnit.MILLISECONDS)
-                    .getMetadata(GetMetadataRequest.getDefaultInstance()));
+            return view(
+                    principal,
+                    MetadataServiceGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(client.timeoutMs(), TimeUnit.MILLISECONDS)
+                            .getMetadata(GetMetadataRequest.getDefaultInstance()));
         } catch (StatusRuntimeException e) {
             BrokerFailure failure = BrokerFailure.of(e);
             throw switch (failure.code()) {
                 case UNAUTHENTICATED ->
-                    failure.reason() == Reason.REASON_TLS_REQUIRED ? dialer.tlsMismatch() : loginFailure(failure.message());
+                    failure.reason() == Reason.REASON_TLS_REQUIRED
+                            ? dialer.tlsMismatch()
+                            : loginFailure(failure.message());
                 case DEADLINE_EXCEEDED -> Dialer.silence(target);
                 default -> notServing(failure.message().lines().findFirst().orElse(""));
             };
@@ -192,7 +201,8 @@ final class AddressCheck {
                 .flatMap(topic -> topic.getPartitionsList().stream())
                 .flatMap(partition -> partition.getReplicasList().stream())
                 .forEach(id -> addresses.putIfAbsent(id, ""));
-        return new ListenerView(metadata.getClusterId(), metadata.getBrokerId(), metadata.getListener(), principal, addresses, down);
+        return new ListenerView(
+                metadata.getClusterId(), metadata.getBrokerId(), metadata.getListener(), principal, addresses, down);
     }
 
     private StepFailure notServing(String cause) {

@@ -9,7 +9,8 @@ sealed interface Diagnosis {
 
     Target target();
 
-    record Passed(Target target, ListenerProtocol protocol, ListenerView view, List<String> warnings) implements Diagnosis {}
+    record Passed(Target target, ListenerProtocol protocol, ListenerView view, List<String> warnings)
+            implements Diagnosis {}
 
     record Failed(Target target, StepFailure failure) implements Diagnosis {}
 }

@@ -59,7 +59,8 @@ final class Dialer {
     /** Tries the likely protocol first, since a broker logs every connection in the wrong one. */
     ListenerProtocol detect(ListenerProtocol likely) throws StepFailure {
         boolean usesTls = client.security().isEncrypted();
-        var protocols = List.of(likely, likely == ListenerProtocol.GRPC ? ListenerProtocol.KAFKA : ListenerProtocol.GRPC);
+        var protocols =
+                List.of(likely, likely == ListenerProtocol.GRPC ? ListenerProtocol.KAFKA : ListenerProtocol.GRPC);
         for (ListenerProtocol protocol : protocols) {
             if (speaks(protocol, usesTls)) {
                 return protocol;
@@ -117,8 +118,8 @@ final class Dialer {
         return new StepFailure(
                 Step.PROTOCOL,
                 "the port accepts connections, but does not respond in time",
-                "check that " + target.broker() + " is not paused or overloaded, any proxy in front of it, and the port of "
-                        + target.option());
+                "check that " + target.broker()
+                        + " is not paused or overloaded, any proxy in front of it, and the port of " + target.option());
     }
 
     private StepFailure handshakeFailure(String cause, IOException error) {
@@ -128,11 +129,13 @@ final class Dialer {
         String file = "the certificate in ssl.certificate.location on " + target.broker();
         String remedy;
         if (HandshakeErrors.isForAnotherHost(rejected)) {
-            remedy = "add " + endpoint.host() + " to " + file + ", or set " + target.option() + " to a host that it names";
+            remedy = "add " + endpoint.host() + " to " + file + ", or set " + target.option()
+                    + " to a host that it names";
         } else if (HandshakeErrors.isOutsideValidity(rejected)) {
             remedy = "replace " + file + ", or correct the clock of this machine";
         } else {
-            remedy = "add its CA to --ca (ssl.ca.location), or correct " + file + ", which any intermediate CAs must follow";
+            remedy = "add its CA to --ca (ssl.ca.location), or correct " + file
+                    + ", which any intermediate CAs must follow";
         }
         return new StepFailure(Step.TLS, cause, remedy);
     }
@@ -154,7 +157,8 @@ final class Dialer {
             return socket;
         }
         try {
-            var secure = (SSLSocket) client.tls().getSocketFactory().createSocket(socket, endpoint.host(), endpoint.port(), true);
+            var secure = (SSLSocket)
+                    client.tls().getSocketFactory().createSocket(socket, endpoint.host(), endpoint.port(), true);
             SSLParameters parameters = secure.getSSLParameters();
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
             if (protocol == ListenerProtocol.GRPC) {
@@ -185,7 +189,8 @@ final class Dialer {
                 if (addresses.isEmpty()) {
                     throw new StepFailure(
                             Step.TCP,
-                            "cannot connect to " + new Endpoint(failed.getHostAddress(), endpoint.port()) + " (" + e.getMessage() + ")",
+                            "cannot connect to " + new Endpoint(failed.getHostAddress(), endpoint.port()) + " ("
+                                    + e.getMessage() + ")",
                             target.unreachableRemedy());
                 }
             }

@@ -27,7 +27,8 @@ final class Doctor {
                 .map(Diagnosis.Passed.class::cast)
                 .max(Comparator.comparingInt(passed -> passed.view().addresses().size()))
                 .map(best -> Stream.concat(
-                                results.stream().map(other -> compare(other, best)), checkAll(advertised(best)).stream())
+                                results.stream().map(other -> compare(other, best)),
+                                checkAll(advertised(best)).stream())
                         .toList())
                 .orElse(results);
     }
@@ -37,10 +38,12 @@ final class Doctor {
         if (!(diagnosis instanceof Diagnosis.Passed passed)) {
             return diagnosis;
         }
-        boolean isSameCluster = passed.view().clusterId().equals(reference.view().clusterId());
+        boolean isSameCluster =
+                passed.view().clusterId().equals(reference.view().clusterId());
         if (isSameCluster
                 && passed.view().addresses().values().stream()
-                        .anyMatch(address -> !address.isEmpty() && reference.view().addresses().containsValue(address))) {
+                        .anyMatch(address -> !address.isEmpty()
+                                && reference.view().addresses().containsValue(address))) {
             return passed;
         }
         return new Diagnosis.Failed(
@@ -62,8 +65,9 @@ final class Doctor {
     }
 
     private List<Diagnosis> checkAll(Stream<Target> targets) {
-        List<CompletableFuture<Diagnosis>> running =
-                targets.map(target -> new AddressCheck(target, client, kafka).start()).toList();
+        List<CompletableFuture<Diagnosis>> running = targets.map(
+                        target -> new AddressCheck(target, client, kafka).start())
+                .toList();
         return running.stream().map(CompletableFuture::join).toList();
     }
 }

@@ -40,15 +40,23 @@ public final class DoctorCommand implements Callable<Integer> {
         Map<String, String> options = connection.options();
         List<String> bootstrap = BootstrapServers.checkAll(
                 AdminOptions.BOOTSTRAP_SERVERS,
-                List.of(options.getOrDefault(AdminOptions.BOOTSTRAP_SERVERS, "").strip().split("\\s*,\\s*", -1)));
+                List.of(options.getOrDefault(AdminOptions.BOOTSTRAP_SERVERS, "")
+                        .strip()
+                        .split("\\s*,\\s*", -1)));
         List<Diagnosis> results = new Doctor(ClientSettings.of(options, connection.timeoutMs())).examine(bootstrap);
 
-        long failures = results.stream().filter(Diagnosis.Failed.class::isInstance).count();
+        long failures =
+                results.stream().filter(Diagnosis.Failed.class::isInstance).count();
         List<String> lines = new ArrayList<>();
         results.forEach(result -> lines.addAll(lines(result)));
         lines.add(failures == 0 ? "all addresses work" : failures + " of " + results.size() + " addresses failed");
         terminal.result(
-                Json.of("ok", failures == 0, "addresses", results.stream().map(DoctorCommand::json).toList()), lines);
+                Json.of(
+                        "ok",
+                        failures == 0,
+                        "addresses",
+                        results.stream().map(DoctorCommand::json).toList()),
+                lines);
         if (failures == 0) {
             return ExitCode.OK;
         }
@@ -64,7 +72,7 @@ public final class DoctorCommand implements Callable<Integer> {
         Target target = result.target();
         String subject = ((target.source() == null ? "bootstrap" : target.broker()) + " " + target.address()).strip();
         return switch (result) {
-            case Diagnosis.Failed(_, StepFailure failure) ->
+            case Diagnosis.Failed(Target _, StepFailure failure) ->
                 List.of(
                         "FAILED  " + subject + ": " + failure.step() + ": " + failure.getMessage(),
                         "        try: " + failure.remedy());
@@ -87,11 +95,27 @@ public final class DoctorCommand implements Callable<Integer> {
     private static JsonObject json(Diagnosis result) {
         Target.Source source = result.target().source();
         return Json.object(
-                Json.of("address", result.target().address(), "advertised_by", source == null ? null : source.brokerId()),
+                Json.of(
+                        "address",
+                        result.target().address(),
+                        "advertised_by",
+                        source == null ? null : source.brokerId()),
                 switch (result) {
-                    case Diagnosis.Failed(_, StepFailure failure) ->
-                        Json.of("ok", false, "step", failure.step(), "message", failure.getMessage(), "remedy", failure.remedy());
-                    case Diagnosis.Passed(_, ListenerProtocol protocol, ListenerView view, List<String> warnings) ->
+                    case Diagnosis.Failed(Target _, StepFailure failure) ->
+                        Json.of(
+                                "ok",
+                                false,
+                                "step",
+                                failure.step(),
+                                "message",
+                                failure.getMessage(),
+                                "remedy",
+                                failure.remedy());
+                    case Diagnosis.Passed(
+                            Target _,
+                            ListenerProtocol protocol,
+                            ListenerView view,
+                            List<String> warnings) ->
                         Json.of(
                                 "ok", true,
                                 "protocol", protocol,

@@ -29,7 +29,10 @@ record Target(String address, @Nullable Source source) {
             return "--bootstrap";
         }
         String listener = source.bootstrap().listener();
-        return (listener.isEmpty() ? "advertised.listeners (or advertised.kafka.listener)" : ListenerConfig.advertisedOption(listener)) + " on " + broker();
+        return (listener.isEmpty()
+                        ? "advertised.listeners (or advertised.kafka.listener)"
+                        : ListenerConfig.advertisedOption(listener))
+                + " on " + broker();
     }
 
     String unreachableRemedy() {
@@ -39,19 +42,21 @@ record Target(String address, @Nullable Source source) {
         return "set " + option() + " to an address that this machine can reach"
                 + (source != null && Endpoint.parse(address).isLoopback()
                         ? ", or forward the port: a loopback address leads to this machine itself"
-                        : "; if it is right, check that " + broker() + " runs and binds that interface, and the firewall");
+                        : "; if it is right, check that " + broker()
+                                + " runs and binds that interface, and the firewall");
     }
 
     /** @param clientRemedy applies unless the same client options have worked for the bootstrap address */
     String securityRemedy(String clientRemedy, String brokerOptions) {
         return source == null
                 ? clientRemedy
-                : "set " + brokerOptions + " on " + broker() + " as on broker " + source.bootstrap().brokerId()
-                        + ", or correct the port of " + option();
+                : "set " + brokerOptions + " on " + broker() + " as on broker "
+                        + source.bootstrap().brokerId() + ", or correct the port of " + option();
     }
 
     /** Whether several brokers advertise this address, as behind a load balancer for gRPC. */
     boolean isShared() {
-        return source != null && Collections.frequency(source.bootstrap().addresses().values(), address) > 1;
+        return source != null
+                && Collections.frequency(source.bootstrap().addresses().values(), address) > 1;
     }
 }

@@ -54,7 +54,15 @@ final class SafeToStopCommand extends AdminCommand {
         List<String> atRisk = check.atRisk().stream().map(String::valueOf).toList();
         String subject = brokers.size() == 1 ? "broker " + brokers.getFirst() : "brokers " + brokers;
         terminal.result(
-                Json.of("at_risk", atRisk, "safe", check.isSafe(), "blockers", check.blockers(), "warnings", check.warnings()),
+                Json.of(
+                        "at_risk",
+                        atRisk,
+                        "safe",
+                        check.isSafe(),
+                        "blockers",
+                        check.blockers(),
+                        "warnings",
+                        check.warnings()),
                 check.isSafe() ? List.of("safe to stop " + subject) : reasons(check));
         check.warnings().forEach(warning -> terminal.progress("warning: " + warning.message()));
         if (!atRisk.isEmpty()) {
@@ -68,7 +76,8 @@ final class SafeToStopCommand extends AdminCommand {
             throw new CommandFailure(
                     ExitCode.CONFLICT,
                     "stopping " + subject + " would expose a problem of an address or a certificate",
-                    "the remedy that it names, or --ignore " + check.blockers().getFirst().kind() + " if this restart corrects it");
+                    "the remedy that it names, or --ignore "
+                            + check.blockers().getFirst().kind() + " if this restart corrects it");
         }
     }
 
@@ -95,7 +104,9 @@ final class SafeToStopCommand extends AdminCommand {
         StopCheck check = admin.membership().checkStop(brokers);
         return new StopCheck(
                 check.atRisk(),
-                check.blockers().stream().filter(problem -> !ignored.contains(problem.kind())).toList(),
+                check.blockers().stream()
+                        .filter(problem -> !ignored.contains(problem.kind()))
+                        .toList(),
                 check.warnings());
     }
 }

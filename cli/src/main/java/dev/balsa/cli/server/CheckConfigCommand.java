@@ -35,7 +35,8 @@ final class CheckConfigCommand implements Callable<Integer> {
         BrokerConfig config = configuration.read(terminal);
         Table table = new Table("OPTION", "VALUE", "SOURCE", "ALLOWED", "DESCRIPTION");
         List<Row> rows = new ArrayList<>();
-        for (ConfigKey<?> key : Stream.concat(config.catalog().file().stream(), config.listenerOverrides().stream()).toList()) {
+        for (ConfigKey<?> key : Stream.concat(config.catalog().file().stream(), config.listenerOverrides().stream())
+                .toList()) {
             ConfigSource source = config.source(key);
             rows.add(new Row(
                     key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc()));

@@ -62,7 +62,8 @@ final class ImportConfigCommand implements Callable<Integer> {
             }
         }
         try {
-            BrokerConfig config = new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
+            BrokerConfig config =
+                    new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read();
             // Without the unresolved lines, the others may only seem to conflict.
             if (problems.isEmpty()) {
                 BrokerSettings.of(config);

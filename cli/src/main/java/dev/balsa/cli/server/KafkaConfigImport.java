@@ -4,8 +4,8 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.KafkaOption;
-import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.config.ListenerKeys;
+import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.server.ImportedOption.Outcome;
 import dev.balsa.common.config.ConfigKey;
@@ -48,7 +48,10 @@ final class KafkaConfigImport {
         String rules = TlsKeys.PRINCIPAL_RULES.name();
         if (!kafka.containsKey(rules) && kafka.keySet().stream().anyMatch(name -> name.contains("ssl."))) {
             results.add(new ImportedOption(
-                    Outcome.ADDED, rules, "Kafka's default: a certificate is named by its whole subject.", Map.of(rules, "DEFAULT")));
+                    Outcome.ADDED,
+                    rules,
+                    "Kafka's default: a certificate is named by its whole subject.",
+                    Map.of(rules, "DEFAULT")));
         }
         if (voters().isEmpty()) {
             results.add(ImportedOption.unresolved(

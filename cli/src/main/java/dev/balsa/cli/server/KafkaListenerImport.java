@@ -44,8 +44,7 @@ final class KafkaListenerImport {
                     ListenerKeys.ADVERTISED.parse(kafka.getOrDefault("advertised.listeners", "")),
                     voterAddress);
         } catch (IllegalArgumentException | UnknownHostException e) {
-            return ImportedOption.unresolved(
-                    NAME, text, e.getMessage() + ".");
+            return ImportedOption.unresolved(NAME, text, e.getMessage() + ".");
         }
     }
 
@@ -80,8 +79,9 @@ final class KafkaListenerImport {
         }
         put("peer.listener", peer, voterAddress.map(Endpoint::parse).orElse(peerAddress));
         notes.add("Other nodes use port " + peer.port() + ".");
-        List<String> clients =
-                bound.keySet().stream().filter(name -> !controllers.contains(name)).toList();
+        List<String> clients = bound.keySet().stream()
+                .filter(name -> !controllers.contains(name))
+                .toList();
         keep(ListenerKeys.LISTENERS, clients, "://", bound);
         keep(ListenerKeys.ADVERTISED, clients, "://", advertised);
         keep(ListenerKeys.SECURITY_PROTOCOLS, clients, ":", protocols());

@@ -44,13 +44,16 @@ class CertificateChangeTest {
     }
 
     private void start(int id, String names) throws Exception {
-        site.start(id, BROKERS, Map.of(
-                "peer.ssl.certificate.location", files(id).certificate().toString(),
-                "peer.ssl.key.location", files(id).key().toString(),
-                "peer.ssl.ca.location", trusted(id).toString(),
-                "peer.ssl.allowed.names", names,
-                // Only the checks themselves can pick up the changes.
-                "ssl.reload.interval.ms", "3600000"));
+        site.start(
+                id,
+                BROKERS,
+                Map.of(
+                        "peer.ssl.certificate.location", files(id).certificate().toString(),
+                        "peer.ssl.key.location", files(id).key().toString(),
+                        "peer.ssl.ca.location", trusted(id).toString(),
+                        "peer.ssl.allowed.names", names,
+                        // Only the checks themselves can pick up the changes.
+                        "ssl.reload.interval.ms", "3600000"));
     }
 
     private Deployment.Run balsa(String command) {
@@ -58,7 +61,8 @@ class CertificateChangeTest {
     }
 
     private void awaitHealthy() {
-        await().atMost(Deployment.WAIT).untilAsserted(() -> balsa("cluster health").expect(0));
+        await().atMost(Deployment.WAIT)
+                .untilAsserted(() -> balsa("cluster health").expect(0));
     }
 
     @Test

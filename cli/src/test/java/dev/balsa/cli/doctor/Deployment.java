@@ -66,16 +66,25 @@ final class Deployment implements AutoCloseable {
     void start(int id, List<Integer> controllers, Map<String, String> more) throws Exception {
         Optional.ofNullable(nodes.remove(id)).ifPresent(Node::close);
         Map<String, String> options = new TreeMap<>(Map.of(
-                "node.id", Integer.toString(id),
-                "log.dir", directory.resolve("broker-" + id).toString(),
-                "listener", address(id, GRPC),
-                "peer.listener", address(id, PEER),
-                "journal.file.bytes", "4MiB",
-                "shutdown.timeout.ms", "200",
+                "node.id",
+                Integer.toString(id),
+                "log.dir",
+                directory.resolve("broker-" + id).toString(),
+                "listener",
+                address(id, GRPC),
+                "peer.listener",
+                address(id, PEER),
+                "journal.file.bytes",
+                "4MiB",
+                "shutdown.timeout.ms",
+                "200",
                 "controller.quorum.voters",
-                controllers.stream().map(voter -> voter + "@" + address(voter, PEER)).collect(Collectors.joining(","))));
+                controllers.stream()
+                        .map(voter -> voter + "@" + address(voter, PEER))
+                        .collect(Collectors.joining(","))));
         options.putAll(more);
-        var settings = BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read());
+        var settings = BrokerSettings.of(
+                new ConfigReader(BrokerSettings.OPTIONS).overrides(options).read());
         nodes.put(id, Node.start(settings, BrokerDependencies.system(), _ -> {}));
     }
 

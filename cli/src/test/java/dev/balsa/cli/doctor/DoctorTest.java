@@ -28,9 +28,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("NullAway.Init") // Set before all tests.
 class DoctorTest {
 
-    private static final List<String> OPEN = List.of("open", "name", "port", "broker", "cluster", "listener", "protocol", "missing", "mixed");
+    private static final List<String> OPEN =
+            List.of("open", "name", "port", "broker", "cluster", "listener", "protocol", "missing", "mixed");
     private static final List<String> SECURE = List.of("sasl", "mutual", "host", "foreign", "soon");
-    private static final List<String> MISTAKES = Stream.concat(OPEN.stream(), SECURE.stream()).toList();
+    private static final List<String> MISTAKES =
+            Stream.concat(OPEN.stream(), SECURE.stream()).toList();
     private static final List<String> PROTOCOLS = List.of("g", "k");
     private static final int HTTP = 2;
     private static final int UNUSED = 3;
@@ -56,8 +58,12 @@ class DoctorTest {
 
     private void secure(int id, String name, String mistake, Map<String, String> options) throws IOException {
         String flaw = id == 2 ? mistake : "";
-        CertificateAuthority ca = flaw.equals("foreign") ? CertificateAuthority.openOrCreate(directory.resolve("other")) : site.ca;
-        var files = ca.issue(name + id, List.of(flaw.equals("host") ? "elsewhere" : "127.0.0.1"), Deployment.inDays(flaw.equals("soon") ? 1 : 99));
+        CertificateAuthority ca =
+                flaw.equals("foreign") ? CertificateAuthority.openOrCreate(directory.resolve("other")) : site.ca;
+        var files = ca.issue(
+                name + id,
+                List.of(flaw.equals("host") ? "elsewhere" : "127.0.0.1"),
+                Deployment.inDays(flaw.equals("soon") ? 1 : 99));
         String prefix = "listener.name." + name + ".";
         options.put(prefix + "ssl.certificate.location", files.certificate().toString());
         options.put(prefix + "ssl.key.location", files.key().toString());
@@ -145,13 +151,16 @@ class DoctorTest {
             """)
     void namesTheStepAndTheOption(String mistake, String flags, int exitCode, String expected) {
         for (String protocol : PROTOCOLS) {
-            site.balsa(address(1, protocol, mistake), "doctor " + flags.replace("TLS", "--ca ~/ca/ca.pem")).expect(exitCode, expected);
+            site.balsa(address(1, protocol, mistake), "doctor " + flags.replace("TLS", "--ca ~/ca/ca.pem"))
+                    .expect(exitCode, expected);
         }
     }
 
     @Test
     void namesTheOfferedMechanisms() {
-        site.balsa(address(1, "k", "sasl"), "doctor --ca ~/ca/ca.pem --user admin --password-file ~/right -X sasl.mechanism=SCRAM-SHA-256")
+        site.balsa(
+                        address(1, "k", "sasl"),
+                        "doctor --ca ~/ca/ca.pem --user admin --password-file ~/right -X sasl.mechanism=SCRAM-SHA-256")
                 .expect(10, "offers .PLAIN, SCRAM-SHA-512.");
     }
 
@@ -176,13 +185,19 @@ class DoctorTest {
     @Test
     void silentPortEndsTheCheck() throws IOException {
         try (var silent = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
-            site.balsa("127.0.0.1:" + silent.getLocalPort(), "doctor --connect-timeout 1").expect(10, "does not respond");
+            site.balsa("127.0.0.1:" + silent.getLocalPort(), "doctor --connect-timeout 1")
+                    .expect(10, "does not respond");
         }
     }
 
     @Test
     void healthNamesWhatTheBrokersCanSee() {
         site.balsa(site.address(1, Deployment.GRPC), "cluster health")
-                .expect(10, "broker 2 advertises .* KBROKER", "GMISSING is .*missing on brokers .2.", "KHOST.*does not name", "KLISTENER, as broker 2 does for the listener KOPEN");
+                .expect(
+                        10,
+                        "broker 2 advertises .* KBROKER",
+                        "GMISSING is .*missing on brokers .2.",
+                        "KHOST.*does not name",
+                        "KLISTENER, as broker 2 does for the listener KOPEN");
     }
 }

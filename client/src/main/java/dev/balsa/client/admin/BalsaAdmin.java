@@ -347,7 +347,10 @@ public final class BalsaAdmin implements AutoCloseable {
                         endpoint,
                         ClusterServiceGrpc.getListReplicasMethod(),
                         ListReplicasRequest.newBuilder().setTopic(topic).build(),
-                        id -> ListReplicasRequest.newBuilder().setTopic(topic).setBrokerId(id).build())
+                        id -> ListReplicasRequest.newBuilder()
+                                .setTopic(topic)
+                                .setBrokerId(id)
+                                .build())
                 .getReplicasList()
                 .stream()
                 .map(ResponseMapper::replica)
@@ -365,7 +368,9 @@ public final class BalsaAdmin implements AutoCloseable {
                         endpoint,
                         ClusterServiceGrpc.getListDataDirectoriesMethod(),
                         ListDataDirectoriesRequest.getDefaultInstance(),
-                        id -> ListDataDirectoriesRequest.newBuilder().setBrokerId(id).build())
+                        id -> ListDataDirectoriesRequest.newBuilder()
+                                .setBrokerId(id)
+                                .build())
                 .getDirectoriesList()
                 .stream()
                 .map(ResponseMapper::directory)

@@ -284,7 +284,7 @@ final class BrokerCalls implements AutoCloseable {
     synchronized void addEndpoints(List<String> more) {
         network.onDiscovered(more);
         for (String endpoint : network.brokers()) {
-            if (endpoints.size() < MAX_BROKERS ) {
+            if (endpoints.size() < MAX_BROKERS) {
                 endpoints.add(endpoint);
             }
         }
@@ -304,7 +304,8 @@ final class BrokerCalls implements AutoCloseable {
     private <Q, R> R attempt(String endpoint, MethodDescriptor<Q, R> method, Q request, long deadlineNanos)
             throws AttemptFailedException {
         long remainingMs = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
-        ClientCall<Q, R> call = channels.get(endpoint).newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
+        ClientCall<Q, R> call =
+                channels.get(endpoint).newCall(method, request, Math.min(requestTimeoutMs, remainingMs));
         try {
             return ClientCalls.blockingUnaryCall(call, request);
         } catch (StatusRuntimeException e) {

@@ -16,5 +16,6 @@ public record ClientListing(List<Client> clients, boolean truncated, List<Intege
      * @param connections open ones, to all brokers; always 0 for HTTP
      * @param idleMs the time since its last connection closed, or since its last HTTP request; 0 while it is connected
      */
-    public record Client(String listener, String host, String principal, String clientId, int connections, long idleMs) {}
+    public record Client(
+            String listener, String host, String principal, String clientId, int connections, long idleMs) {}
 }

@@ -37,7 +37,9 @@ public final class MembershipAdmin {
                 CheckStopRequest.newBuilder().addAllBrokerIds(brokerIds).build();
         CheckStopResponse response = calls.call(MembershipServiceGrpc.getCheckStopMethod(), request);
         return new StopCheck(
-                response.getAtRiskList().stream().map(PartitionMessages::fromProto).toList(),
+                response.getAtRiskList().stream()
+                        .map(PartitionMessages::fromProto)
+                        .toList(),
                 ResponseMapper.problems(response.getBlockersList()),
                 ResponseMapper.problems(response.getWarningsList()));
     }

@@ -12,7 +12,9 @@ import java.util.List;
  * @param warnings those of the cluster's health, which do not prevent a stop
  */
 public record StopCheck(
-        List<TopicPartition> atRisk, List<ClusterDescription.Problem> blockers, List<ClusterDescription.Problem> warnings) {
+        List<TopicPartition> atRisk,
+        List<ClusterDescription.Problem> blockers,
+        List<ClusterDescription.Problem> warnings) {
 
     public StopCheck {
         atRisk = List.copyOf(atRisk);

@@ -51,7 +51,7 @@ public final class SecurityOptions {
                     SECURITY_PROTOCOL,
                     List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"),
                     "SSL for TLS, with or without a client certificate; SASL_SSL for TLS with a password or token;"
- + " SASL_PLAINTEXT sends them unencrypted"),
+                            + " SASL_PLAINTEXT sends them unencrypted"),
             label(CA_LOCATION, "PEM file with the CAs to trust; without this or a truststore, the JVM's CAs"),
             label(CERTIFICATE_LOCATION, "PEM file with the client's certificate; read again for each new connection"),
             label(KEY_LOCATION, "PEM file with the key of ssl.certificate.location"),

@@ -159,7 +159,15 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 random,
                 changed -> cluster.observe(metadata.clusterId()));
         ConsumerContext context = new ConsumerContext(
-                settings, clock, cluster, metadata, refresher, new UnaryCalls(dataChannels, inbox), backoff, metrics, new StallLog(LOG));
+                settings,
+                clock,
+                cluster,
+                metadata,
+                refresher,
+                new UnaryCalls(dataChannels, inbox),
+                backoff,
+                metrics,
+                new StallLog(LOG));
         this.assignment = new Assignment();
         this.loop = new ConsumerEventLoop(inbox, clock, refresher, cluster, assignment);
         this.topicLookups = new TopicLookups(context, new UnaryCalls(controlChannels, inbox), loop);

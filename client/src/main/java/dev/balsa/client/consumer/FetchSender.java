@@ -139,17 +139,24 @@ final class FetchSender {
         String endpoint = session.route().endpoint();
         ClientNetwork.Route route = context.calls().network().route(endpoint);
         int windowBytes = context.calls().connection(route).window().bytes();
-        int maxBytes = Math.min(limitBytes, Math.max(windowBytes, context.settings().fetchMinBytes()));
-        int partitionBytes =
-                Math.min(maxBytes, context.settings().partitionFetchBytes(assigned.all().size()));
+        int maxBytes =
+                Math.min(limitBytes, Math.max(windowBytes, context.settings().fetchMinBytes()));
+        int partitionBytes = Math.min(
+                maxBytes, context.settings().partitionFetchBytes(assigned.all().size()));
         long backlogBytes = Math.min(
-                maxBytes, partitionBytes * partitions.stream().filter(AssignedPartition::hasBacklog).count());
+                maxBytes,
+                partitionBytes
+                        * partitions.stream()
+                                .filter(AssignedPartition::hasBacklog)
+                                .count());
         int competing = session.isEstablished()
                 ? 0
                 : (int) calls.keySet().stream()
                         .filter(call -> call.endpoint().equals(endpoint))
                         .count();
-        if (competing >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes) || !fitsWindow(route, backlogBytes, windowBytes)) {
+        if (competing >= MAX_CALLS_PER_BROKER
+                || !fitsBudget(maxBytes)
+                || !fitsWindow(route, backlogBytes, windowBytes)) {
             return;
         }
         // Shorten each additional long poll, so that idle partitions cannot occupy every request slot.
@@ -171,7 +178,8 @@ final class FetchSender {
             // Partitions that find no free request slot go first next time.
             partitions.forEach(assigned::moveToEnd);
         }
-        InFlightFetch call = new InFlightFetch(session, route, session.stamp(request), nowMs, maxWaitMs, maxBytes, backlogBytes);
+        InFlightFetch call =
+                new InFlightFetch(session, route, session.stamp(request), nowMs, maxWaitMs, maxBytes, backlogBytes);
         lastFetches.put(session.route(), ++fetches);
         long timeoutMs = maxWaitMs + context.settings().requestTimeoutMs();
         calls.put(call, context.calls().start(route, method, request.build(), timeoutMs, outcome -> {
@@ -216,7 +224,8 @@ final class FetchSender {
 
     /** Always allows one fetch if nothing is buffered or in flight, so that a small budget still makes progress. */
     private boolean fitsBudget(int maxBytes) {
-        long usedBytes = calls.keySet().stream().mapToLong(InFlightFetch::maxBytes).sum();
+        long usedBytes =
+                calls.keySet().stream().mapToLong(InFlightFetch::maxBytes).sum();
         for (AssignedPartition partition : assigned.active()) {
             // Paused partitions may hold their buffers indefinitely, so they do not count.
             usedBytes += partition.isReadable() ? partition.cursor().bufferedBytes() : 0;

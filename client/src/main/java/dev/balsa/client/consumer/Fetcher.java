@@ -103,7 +103,9 @@ final class Fetcher {
             }
             Leader leader = context.metadata().leader(partition.partition());
             if (leader == null) {
-                context.stalls().onStalled(partition.partition(), null, context.refresher().lastFailure(), nowMs);
+                context.stalls()
+                        .onStalled(
+                                partition.partition(), null, context.refresher().lastFailure(), nowMs);
                 context.refresher().requestUpdate(nowMs);
             } else if (partition.mayFetchFrom(leader.epoch(), nowMs)) {
                 FetchRoute route = context.settings().rack().isEmpty()
@@ -130,7 +132,9 @@ final class Fetcher {
             String topic = partition.partition().topic();
             partition.bindTopic(context.metadata().topicId(topic));
             if (partition.topicId().isEmpty()) {
-                context.stalls().onStalled(partition.partition(), null, context.refresher().lastFailure(), nowMs);
+                context.stalls()
+                        .onStalled(
+                                partition.partition(), null, context.refresher().lastFailure(), nowMs);
                 try {
                     TopicNames.check(topic);
                     context.refresher().requestUpdate(nowMs);

@@ -8,7 +8,14 @@ import dev.balsa.client.net.ClientNetwork;
  * @param sequence its number within the session; 1 for the full request
  * @param backlogBytes the most that it returns of records known to exist
  */
-record InFlightFetch(FetchSession session, ClientNetwork.Route route, long sequence, long startedAtMs, int maxWaitMs, int maxBytes, long backlogBytes) {
+record InFlightFetch(
+        FetchSession session,
+        ClientNetwork.Route route,
+        long sequence,
+        long startedAtMs,
+        int maxWaitMs,
+        int maxBytes,
+        long backlogBytes) {
     String endpoint() {
         return session.route().endpoint();
     }

@@ -87,7 +87,8 @@ final class OffsetLookups {
             if (lookup.notBeforeMs > nowMs) {
                 nextMs = Math.min(nextMs, lookup.notBeforeMs);
             } else if (leader == null) {
-                context.stalls().onStalled(lookup.partition, null, context.refresher().lastFailure(), nowMs);
+                context.stalls()
+                        .onStalled(lookup.partition, null, context.refresher().lastFailure(), nowMs);
                 context.refresher().requestUpdate(nowMs);
                 BrokerFailure denial = context.metadata().denial(lookup.partition.topic());
                 if (denial != null) {
@@ -114,11 +115,12 @@ final class OffsetLookups {
             request.addPartitions(lookup.query);
         }
         ClientNetwork.Route route = calls.network().route(endpoint);
-        calls.start(route,
-                        FetchServiceGrpc.getListOffsetsMethod(),
-                        request.build(),
-                        context.settings().requestTimeoutMs(),
-                        outcome -> onResponse(route, lookups, outcome, nowMs));
+        calls.start(
+                route,
+                FetchServiceGrpc.getListOffsetsMethod(),
+                request.build(),
+                context.settings().requestTimeoutMs(),
+                outcome -> onResponse(route, lookups, outcome, nowMs));
     }
 
     private void onResponse(

@@ -112,7 +112,8 @@ final class BrokerMonitor {
     }
 
     private void leaveIfDue(long nowMs) {
-        long limitMs = connections.stream().mapToLong(Connection::silenceLimitMs).reduce(0, Math::max);
+        long limitMs =
+                connections.stream().mapToLong(Connection::silenceLimitMs).reduce(0, Math::max);
         // If the other broker was slow, then the link is, and this broker gets as long again.
         long graceMs = Math.max(Connection.GRACE_MS, Math.min(MAX_GRACE_MS, otherRespondedAtMs - suspectedAtMs));
         if (nowMs - suspectedAtMs < limitMs || nowMs - otherRespondedAtMs < graceMs) {

@@ -182,8 +182,9 @@ public final class ClientNetwork implements AutoCloseable {
         if (closed) {
             return;
         }
-        long receivedAtMs =
-                monitors.values().stream().mapToLong(BrokerMonitor::receivedAtMs).reduce(-Ticker.NEVER, Math::max);
+        long receivedAtMs = monitors.values().stream()
+                .mapToLong(BrokerMonitor::receivedAtMs)
+                .reduce(-Ticker.NEVER, Math::max);
         boolean isUndecided = false;
         for (BrokerMonitor monitor : monitors.values()) {
             isUndecided |= monitor.tick(nowMs, receivedAtMs);

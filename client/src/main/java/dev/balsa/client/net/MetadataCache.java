@@ -111,7 +111,9 @@ public final class MetadataCache implements Cluster {
     }
 
     private static @Nullable Leader leader(LeaderHint hint, Map<Integer, String> byId) {
-        String endpoint = hint.getEndpoint().isEmpty() ? byId.getOrDefault(hint.getLeaderId(), Leader.endpointOf(hint)) : hint.getEndpoint();
+        String endpoint = hint.getEndpoint().isEmpty()
+                ? byId.getOrDefault(hint.getLeaderId(), Leader.endpointOf(hint))
+                : hint.getEndpoint();
         return hint.getLeaderId() < 0 || endpoint.isEmpty()
                 ? null
                 : new Leader(hint.getLeaderId(), endpoint, hint.getLeaderEpoch());

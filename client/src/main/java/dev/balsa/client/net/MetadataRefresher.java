@@ -151,7 +151,9 @@ public final class MetadataRefresher {
         }
         long ageMs = nowMs - refreshedAtMs;
         if (!updateRequested
-                && (ageMs >= maxAgeMs || (ageMs >= MAX_AGE_WHILE_FORWARDING_MS && calls.network().takeForwarded()))) {
+                && (ageMs >= maxAgeMs
+                        || (ageMs >= MAX_AGE_WHILE_FORWARDING_MS
+                                && calls.network().takeForwarded()))) {
             requestUpdate(nowMs);
         }
         if (updateRequested && inFlight.size() < MAX_CALLS) {
@@ -267,7 +269,8 @@ public final class MetadataRefresher {
     private static boolean lacksLeader(GetMetadataResponse response) {
         return response.getTopicsList().stream()
                 .flatMap(topic -> topic.getPartitionsList().stream())
-                .anyMatch(partition -> !partition.hasLeader() || partition.getLeader().getLeaderId() < 0);
+                .anyMatch(partition ->
+                        !partition.hasLeader() || partition.getLeader().getLeaderId() < 0);
     }
 
     private long backoffMs() {

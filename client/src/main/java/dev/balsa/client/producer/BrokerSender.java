@@ -116,7 +116,9 @@ final class BrokerSender implements ProduceStream.Listener {
             if (countInFlight(nowMs) >= context.settings().maxInFlight()) {
                 return nextStallMs(nowMs);
             }
-            if (stream != null && (stream.isRetired() || !stream.route().equals(channels.network().route(endpoint)))) {
+            if (stream != null
+                    && (stream.isRetired()
+                            || !stream.route().equals(channels.network().route(endpoint)))) {
                 if (!requests.values().stream().allMatch(SentRequest::isDone)) {
                     // Batches on a second stream could overtake these.
                     break;
@@ -180,7 +182,8 @@ final class BrokerSender implements ProduceStream.Listener {
     }
 
     private void sendOne(ProduceStream target, long nowMs) {
-        int targetBytes = Math.min(MAX_TARGET_BYTES, target.connection().window().bytes() / 2);
+        int targetBytes =
+                Math.min(MAX_TARGET_BYTES, target.connection().window().bytes() / 2);
         List<Slot> slots = drainBatches(Math.max(MIN_TARGET_BYTES, targetBytes), nowMs);
         if (slots.isEmpty()) {
             return;
@@ -192,7 +195,8 @@ final class BrokerSender implements ProduceStream.Listener {
                 // Slightly below the client timeout, so that the broker's more specific error arrives first.
                 .setTimeoutMs((int) Math.max(1, context.settings().requestTimeoutMs() * 9 / 10));
         if (firstMessage) {
-            message.setClusterId(context.coordination().clusterId()).setForward(target.route().isForwarded());
+            message.setClusterId(context.coordination().clusterId())
+                    .setForward(target.route().isForwarded());
             firstMessage = false;
         }
         if (requests.isEmpty()) {

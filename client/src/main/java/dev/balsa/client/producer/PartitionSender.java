@@ -492,7 +492,8 @@ final class PartitionSender {
     void reportStall(long nowMs) {
         ProducerBatch oldest = inFlight.peekFirst();
         long sinceMs = oldest == null ? queue.unsentSinceMs() : oldest.createdAtMs();
-        if (lastFailure != null || nowMs - Connection.OVERDUE_MS - context.settings().lingerMs() > sinceMs) {
+        if (lastFailure != null
+                || nowMs - Connection.OVERDUE_MS - context.settings().lingerMs() > sinceMs) {
             Leader leader = context.metadata().leader(partition);
             context.stalls().onStalled(partition, leader == null ? null : leader.endpoint(), cause(), nowMs);
         }

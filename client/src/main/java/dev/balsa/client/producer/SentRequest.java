@@ -18,7 +18,8 @@ final class SentRequest {
     SentRequest(ProduceStream stream, long sentAtMs, List<Slot> slots) {
         this.stream = stream;
         this.start = stream.connection().window().start(sentAtMs);
-        this.sizeBytes = slots.stream().mapToLong(slot -> slot.batch().sizeBytes()).sum();
+        this.sizeBytes =
+                slots.stream().mapToLong(slot -> slot.batch().sizeBytes()).sum();
         this.slots = slots.toArray(new Slot[0]);
         this.waiting = slots.size();
     }

@@ -114,7 +114,8 @@ public final class ScriptedNetwork implements ChannelFactory, ClientClock {
             this.channel = channel;
             this.tracer = options.getStreamTracerFactories()
                     .get(0)
-                    .newClientStreamTracer(ClientStreamTracer.StreamInfo.newBuilder().build(), new Metadata());
+                    .newClientStreamTracer(
+                            ClientStreamTracer.StreamInfo.newBuilder().build(), new Metadata());
         }
 
         public String endpoint() {

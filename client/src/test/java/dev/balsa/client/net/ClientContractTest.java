@@ -59,7 +59,9 @@ class ClientContractTest {
         assertEquals(FetchRequest.getDefaultInstance(), forwarded.sent());
         forwarded.end(Status.UNAVAILABLE);
         assertEquals(Set.of("b", "c"), Set.of(forwarded.endpoint(), fetch(FETCH).endpoint()));
-        fetch(FETCH.toBuilder().setSession(FetchSession.newBuilder().setEpoch(1)).build());
+        fetch(FETCH.toBuilder()
+                .setSession(FetchSession.newBuilder().setEpoch(1))
+                .build());
         assertEquals(Reason.REASON_FETCH_SESSION_NOT_FOUND, failures.get(1).reason());
 
         wire.silence();
@@ -138,7 +140,11 @@ class ClientContractTest {
     @Test
     void forwardsToALeaderWithoutAnAddress() {
         var metadata = GetMetadataResponse.newBuilder();
-        metadata.addTopicsBuilder().setName("t").addPartitionsBuilder().getLeaderBuilder().setLeaderEpoch(1);
+        metadata.addTopicsBuilder()
+                .setName("t")
+                .addPartitionsBuilder()
+                .getLeaderBuilder()
+                .setLeaderEpoch(1);
         MetadataCache cache = new MetadataCache();
         cache.update(metadata.build());
         Leader leader = Objects.requireNonNull(cache.leader(new TopicPartition("t", 0)));
@@ -174,7 +180,9 @@ class ClientContractTest {
     @Test
     void probeMayWaitBehindAnUpload() {
         var write = PartitionWrite.newBuilder().setEncodedBatch(ByteString.copyFrom(new byte[1 << 20]));
-        start(ProduceServiceGrpc.getProduceMethod(), ProduceRequest.newBuilder().addWrites(write).build());
+        start(
+                ProduceServiceGrpc.getProduceMethod(),
+                ProduceRequest.newBuilder().addWrites(write).build());
         wire.forgetConnections();
         failsAfter(2_500 + 8 * 4_000);
         assertEquals(64_000, channels.get("a").uploadTimeMs(1 << 20));

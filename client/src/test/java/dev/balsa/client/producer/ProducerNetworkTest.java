@@ -100,7 +100,11 @@ class ProducerNetworkTest {
 
     private void run(long durationMs) {
         var metadata = GetMetadataResponse.newBuilder();
-        metadata.addTopicsBuilder().setName("t").addPartitionsBuilder().getLeaderBuilder().setEndpoint("a:1");
+        metadata.addTopicsBuilder()
+                .setName("t")
+                .addPartitionsBuilder()
+                .getLeaderBuilder()
+                .setEndpoint("a:1");
         for (long elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 100) {
             sender.runOnce();
             wire.calls(GetMetadataRequest.class).stream()

@@ -60,9 +60,7 @@ public final class HandshakeErrors {
             return "is not signed by a trusted CA" + (invalid == null ? "" : " (" + invalid.getMessage() + ")");
         }
         String message = String.valueOf(error.getMessage());
-        return isForAnotherHost(error)
-                ? "is for another host (" + message + ")"
-                : "is not accepted: " + message;
+        return isForAnotherHost(error) ? "is for another host (" + message + ")" : "is not accepted: " + message;
     }
 
     public static boolean isForAnotherHost(CertificateException error) {

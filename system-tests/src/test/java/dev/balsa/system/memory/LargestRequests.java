@@ -182,7 +182,14 @@ final class LargestRequests {
     }
 
     private void addSecurity() {
-        addEmpty("SecurityService", "GetPrincipal", "ListUsers", "ListAcls", "ListQuotas", "ListClientQuotas", "ListClients");
+        addEmpty(
+                "SecurityService",
+                "GetPrincipal",
+                "ListUsers",
+                "ListAcls",
+                "ListQuotas",
+                "ListClientQuotas",
+                "ListClients");
         add("SecurityService/SetUser", "name:'user' password:'" + NAME + "'");
         add("SecurityService/DeleteUser", "name:'absent'");
         add("SecurityService/AlterUserCredential", "name:'absent' mechanism:'SCRAM-SHA-256' remove:true");

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 @EnabledIfSystemProperty(named = "networks.clients", matches = ".+", disabledReason = "run .ci/run client-networks")
 class ClientNetworksTest {
     private static final Path HOME = Path.of("target/client-networks").toAbsolutePath();
-    private static final Path DRIVERS = Path.of(System.getProperty("balsa.drivers", "../client/conformance/drivers")).toAbsolutePath();
+    private static final Path DRIVERS = Path.of(System.getProperty("balsa.drivers", "../client/conformance/drivers"))
+            .toAbsolutePath();
     private static final int NETWORK = 47;
 
     private interface Check {

@@ -109,7 +109,8 @@ final class NetworkChecks implements AutoCloseable {
     private boolean hadEffect(ClientFault fault, int victim, List<NetworkLab.Connection> before) throws IOException {
         return switch (fault) {
             case LOSS, FORGET_CONNECTIONS -> areAffected(load.hosts());
-            case DUPLICATE, DELAY, REORDER, BANDWIDTH -> areAffected(lab.network().brokers());
+            case DUPLICATE, DELAY, REORDER, BANDWIDTH ->
+                areAffected(lab.network().brokers());
             case CUT, ONE_WAY_CUT_IN, ONE_WAY_CUT_OUT, BRIDGE, ISOLATE, CLIENT_CUT -> areAffected(List.of(victim));
             case RESET ->
                 lab.connections().stream()
@@ -146,14 +147,18 @@ final class NetworkChecks implements AutoCloseable {
         try {
             load.offer(1_800);
             Await.pause(Duration.ofSeconds(10));
-            var ends = snapshot(each -> IntStream.range(0, Progress.PARTITIONS).map(each::endOffset).toArray());
+            var ends = snapshot(each ->
+                    IntStream.range(0, Progress.PARTITIONS).map(each::endOffset).toArray());
             Map<LoadProcess, Integer> records = snapshot(Progress::records);
             // Sessions and locks would have expired by then.
             Await.pause(Duration.ofSeconds(40));
             records.replaceAll((client, before) -> client.progress().records() - before);
             print("  records in 40 s, of at most 10,000: " + records);
-            add("on the narrow link", load.awaitOffsets(
-                    Duration.ofSeconds(40), (client, partition) -> Objects.requireNonNull(ends.get(client))[partition] + 1));
+            add(
+                    "on the narrow link",
+                    load.awaitOffsets(
+                            Duration.ofSeconds(40),
+                            (client, partition) -> Objects.requireNonNull(ends.get(client))[partition] + 1));
             assertTrue(areAffected(load.hosts()), "a client did not fill its link");
         } finally {
             undo.undo();
@@ -214,14 +219,19 @@ final class NetworkChecks implements AutoCloseable {
             boolean isComplete = stored.equals(Collections.nCopies(Progress.PARTITIONS, (long) end));
             return isComplete ? "" : "has left the offsets " + stored + ", not " + end;
         }));
-        load.clients().stream().filter(each -> each.spec().role() == Role.PRODUCER).forEach(this::readBack);
+        load.clients().stream()
+                .filter(each -> each.spec().role() == Role.PRODUCER)
+                .forEach(this::readBack);
     }
 
     private List<Long> storedOffsets(LoadProcess.Spec spec) {
         return switch (spec.role()) {
             case PRODUCER ->
-                partitions(spec).stream().map(each -> lab.admin().listOffset(each, new OffsetSpec.Latest())).toList();
-            case CONSUMER -> List.copyOf(lab.admin().groups().committed(spec.group()).values());
+                partitions(spec).stream()
+                        .map(each -> lab.admin().listOffset(each, new OffsetSpec.Latest()))
+                        .toList();
+            case CONSUMER ->
+                List.copyOf(lab.admin().groups().committed(spec.group()).values());
             case WORKER ->
                 lab.admin().queues().describe(spec.group(), spec.topic()).getFirst().partitions().stream()
                         .map(QueueDescription.Partition::startOffset)

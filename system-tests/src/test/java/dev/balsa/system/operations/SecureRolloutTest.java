@@ -67,7 +67,9 @@ class SecureRolloutTest {
             String logged = site.run("grep -h would-deny ?/server.log");
             assertTrue(logged.contains("User:ANONYMOUS") && !logged.contains("User:shop"), logged);
             String read = "balsa consume orders --from earliest --until-end";
-            assertIterableEquals(new TreeSet<>(sent.keySet()), site.run(read).lines().sorted().toList());
+            assertIterableEquals(
+                    new TreeSet<>(sent.keySet()),
+                    site.run(read).lines().sorted().toList());
             String denial = site.run(read + " --user shop --password-file shop.password 2>&1 || true");
             assertTrue(denial.contains("TOPIC_AUTHORIZATION_FAILED"), denial);
         }
@@ -90,13 +92,18 @@ class SecureRolloutTest {
 
     private Map<String, String> credentials() throws IOException {
         return Map.of(
-                "security.protocol", "SASL_SSL",
-                "ssl.truststore.type", "PEM",
-                "ssl.truststore.location", directory.resolve("tls/ca.pem").toString(),
-                "sasl.mechanism", "PLAIN",
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                directory.resolve("tls/ca.pem").toString(),
+                "sasl.mechanism",
+                "PLAIN",
                 "sasl.jaas.config",
                 "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"shop\" password=\"%s\";"
-                        .formatted(Files.readString(directory.resolve("shop.password")).strip()));
+                        .formatted(Files.readString(directory.resolve("shop.password"))
+                                .strip()));
     }
 
     /** A gRPC and a Kafka producer. Closing it fails unless every send has succeeded. */
@@ -121,7 +128,9 @@ class SecureRolloutTest {
         }
 
         private static String addresses(RunbookSite site, int port) throws Exception {
-            return site.run("echo host{1,2,3}:" + port + " | to_loopback").strip().replace(' ', ',');
+            return site.run("echo host{1,2,3}:" + port + " | to_loopback")
+                    .strip()
+                    .replace(' ', ',');
         }
 
         private void send() {
@@ -129,7 +138,8 @@ class SecureRolloutTest {
             sent.put(first, grpc.send(new ProducerRecord<>("orders", first, first)));
             String second = "kafka-" + sent.size();
             byte[] bytes = second.getBytes(StandardCharsets.UTF_8);
-            sent.put(second, kafka.send(new org.apache.kafka.clients.producer.ProducerRecord<>("orders", bytes, bytes)));
+            sent.put(
+                    second, kafka.send(new org.apache.kafka.clients.producer.ProducerRecord<>("orders", bytes, bytes)));
         }
 
         @Override
@@ -137,7 +147,10 @@ class SecureRolloutTest {
             timer.close();
             grpc.close();
             kafka.close();
-            assertNotEquals(Future.State.FAILED, sending.state(), () -> sending.exceptionNow().toString());
+            assertNotEquals(
+                    Future.State.FAILED,
+                    sending.state(),
+                    () -> sending.exceptionNow().toString());
             sent.forEach((value, result) -> assertDoesNotThrow(() -> result.get(), value));
         }
     }

@@ -65,7 +65,8 @@ public final class KafkaServer implements ListenerExtension.Bound {
         this.loader = loader;
         var bootstrap = new ServerBootstrap();
         dependencies.config().keepalive().applyTo(bootstrap::childOption);
-        long checkNanos = Math.min(MAX_CHECK_INTERVAL_NANOS, dependencies.config().maxIdleNanos() / 4);
+        long checkNanos =
+                Math.min(MAX_CHECK_INTERVAL_NANOS, dependencies.config().maxIdleNanos() / 4);
         ChannelFuture bound = bootstrap
                 .group(loops.group())
                 .channel(loops.serverType())
@@ -89,8 +90,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
         timers = List.of(
                 server.eventLoop().schedule(this::load, PRELOAD_DELAY_SECONDS, TimeUnit.SECONDS),
                 server.eventLoop()
-                        .scheduleWithFixedDelay(
-                                this::checkTimeouts, checkNanos, checkNanos, TimeUnit.NANOSECONDS));
+                        .scheduleWithFixedDelay(this::checkTimeouts, checkNanos, checkNanos, TimeUnit.NANOSECONDS));
     }
 
     /** Closes a connection over the limit before the next one is accepted, so that a burst takes no descriptors. */
@@ -169,7 +169,9 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private static boolean isAdvertised(ListenerDependencies dependencies) {
         MetadataApi metadata = dependencies.api().metadata();
         BrokerRegistration self = metadata.broker(dependencies.api().identity().brokerId());
-        return self != null && !self.endpoint(ListenerProtocol.KAFKA, dependencies.config().name()).isEmpty();
+        return self != null
+                && !self.endpoint(ListenerProtocol.KAFKA, dependencies.config().name())
+                        .isEmpty();
     }
 
     private void checkTimeouts() {

@@ -54,11 +54,13 @@ public final class SocketProbe implements KafkaProbe {
 
     @Override
     public void logIn(Socket socket, String mechanism, String authorization) throws IOException {
-        var offer = call(socket, new SaslHandshakeRequestData().setMechanism(mechanism), 1, new SaslHandshakeResponseData());
+        var offer = call(
+                socket, new SaslHandshakeRequestData().setMechanism(mechanism), 1, new SaslHandshakeResponseData());
         if (offer.errorCode() != Errors.NONE.code()) {
-            throw new SaslException(offer.mechanisms().isEmpty()
-                    ? "the listener does not use SASL, unlike this security.protocol"
-                    : "sasl.mechanism is " + mechanism + ", but the listener offers " + offer.mechanisms());
+            throw new SaslException(
+                    offer.mechanisms().isEmpty()
+                            ? "the listener does not use SASL, unlike this security.protocol"
+                            : "sasl.mechanism is " + mechanism + ", but the listener offers " + offer.mechanisms());
         }
         if (authorization.startsWith("Bearer ")) {
             authenticate(socket, ("n,,\1auth=" + authorization + "\1\1").getBytes(StandardCharsets.UTF_8));
@@ -93,7 +95,8 @@ public final class SocketProbe implements KafkaProbe {
     }
 
     private static byte[] authenticate(Socket socket, byte[] token) throws IOException {
-        var response = call(socket, new SaslAuthenticateRequestData().setAuthBytes(token), 2, new SaslAuthenticateResponseData());
+        var response = call(
+                socket, new SaslAuthenticateRequestData().setAuthBytes(token), 2, new SaslAuthenticateResponseData());
         if (response.errorCode() != Errors.NONE.code()) {
             throw new SaslException(response.errorMessage());
         }
@@ -102,7 +105,11 @@ public final class SocketProbe implements KafkaProbe {
 
     @Override
     public ListenerView describe(Socket socket) throws IOException {
-        var cluster = call(socket, new DescribeClusterRequestData().setIncludeFencedBrokers(true), 2, new DescribeClusterResponseData());
+        var cluster = call(
+                socket,
+                new DescribeClusterRequestData().setIncludeFencedBrokers(true),
+                2,
+                new DescribeClusterResponseData());
         if (cluster.errorCode() != Errors.NONE.code()) {
             throw new ProtocolException("DescribeCluster failed with " + Errors.forCode(cluster.errorCode()));
         }
@@ -141,7 +148,10 @@ public final class SocketProbe implements KafkaProbe {
         var header = new RequestHeader(key, (short) version, CLIENT, CORRELATION_ID);
         ByteBuffer body = RequestUtils.serialize(header.data(), header.headerVersion(), request, header.apiVersion());
         socket.getOutputStream()
-                .write(ByteBuffer.allocate(Integer.BYTES + body.remaining()).putInt(body.remaining()).put(body).array());
+                .write(ByteBuffer.allocate(Integer.BYTES + body.remaining())
+                        .putInt(body.remaining())
+                        .put(body)
+                        .array());
 
         var in = new DataInputStream(socket.getInputStream());
         int length = in.readInt();

@@ -24,11 +24,16 @@ public final class DoubtfulLookups {
     public static void onResponse(KafkaRequest request, ApiKeys key, IntStream brokerIds) {
         MetadataApi metadata = request.api().metadata();
         if (metadata.isCutOff() && !brokerIds.allMatch(metadata::isConnected)) {
-            request.connection().ifPresent(connection -> connection.loop().execute(() -> {
-                if (!connection.state(DoubtfulLookups.class, DoubtfulLookups::new).served.add(key)) {
-                    connection.close("this broker reaches no majority of the nodes, and another may know the leaders");
-                }
-            }));
+            request.connection()
+                    .ifPresent(connection -> connection.loop().execute(() -> {
+                        if (!connection
+                                .state(DoubtfulLookups.class, DoubtfulLookups::new)
+                                .served
+                                .add(key)) {
+                            connection.close(
+                                    "this broker reaches no majority of the nodes, and another may know the leaders");
+                        }
+                    }));
         }
     }
 }

@@ -124,8 +124,8 @@ public final class ConnectionLogin {
         var response = new SaslHandshakeResponseData().setMechanisms(List.copyOf(mechanisms.keySet()));
         Supplier<SaslExchange> chosen = mechanisms.get(mechanism);
         if (chosen == null) {
-            rejection = "it asked for the SASL mechanism " + TopicName.quoted(mechanism)
-                    + ", but the listener " + connection.listener() + " enables " + mechanisms.keySet();
+            rejection = "it asked for the SASL mechanism " + TopicName.quoted(mechanism) + ", but the listener "
+                    + connection.listener() + " enables " + mechanisms.keySet();
             return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
         exchange = chosen.get();

@@ -116,7 +116,8 @@ public final class Access {
      * Returns the resource whose CREATE right decides about a new topic: the right on the cluster covers all topics.
      */
     public Resource creationResource(String topic) {
-        return isGranted(AclOperation.CREATE, Resource.topic(topic)) || !isGranted(AclOperation.CREATE, Resource.CLUSTER)
+        return isGranted(AclOperation.CREATE, Resource.topic(topic))
+                        || !isGranted(AclOperation.CREATE, Resource.CLUSTER)
                 ? Resource.topic(topic)
                 : Resource.CLUSTER;
     }

@@ -27,7 +27,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Warns of a cluster that is neither wholly open nor secure, and names the next step towards a secure one. */
-public record SecurityHealth(SecuritySettings security, AccessControl.Settings access, Supplier<List<TlsStatus>> certificates) implements HealthCheck {
+public record SecurityHealth(
+        SecuritySettings security, AccessControl.Settings access, Supplier<List<TlsStatus>> certificates)
+        implements HealthCheck {
     private static final String STEP = "security.step";
     private static final String HAS_BEGUN = "security.begun";
     private static final String OPEN_LISTENERS = "security.open";
@@ -35,7 +37,8 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
     /** Precedes the name of an option that must agree on all nodes. */
     private static final String OPTION = "security.option.";
 
-    private static final String PEER_RISK = "anyone who reaches a peer port can act as a broker, and so as any principal";
+    private static final String PEER_RISK =
+            "anyone who reaches a peer port can act as a broker, and so as any principal";
 
     /** In the order in which a running cluster takes them. */
     private enum Step {
@@ -79,19 +82,31 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
             String suffix = " of the listener " + name;
             facts.put(
                     OPTION + TlsKeys.METHODS.name() + suffix,
-                    listener.methods().stream().sorted().map(Enum::name).collect(Collectors.joining(",")).toLowerCase(Locale.ROOT));
-            facts.put(OPTION + TlsKeys.SASL_MECHANISMS.name() + suffix, String.join(",", new TreeSet<>(listener.saslMechanisms())));
+                    listener.methods().stream()
+                            .sorted()
+                            .map(Enum::name)
+                            .collect(Collectors.joining(","))
+                            .toLowerCase(Locale.ROOT));
+            facts.put(
+                    OPTION + TlsKeys.SASL_MECHANISMS.name() + suffix,
+                    String.join(",", new TreeSet<>(listener.saslMechanisms())));
             ListenerSecuritySettings.Jwt jwt = listener.jwt();
             if (jwt != null) {
-                facts.put(OPTION + "jwt.*" + suffix, String.join(" ", jwt.issuer(), jwt.audience(), jwt.principalClaim(), jwt.principalPrefix()).strip());
+                facts.put(
+                        OPTION + "jwt.*" + suffix,
+                        String.join(" ", jwt.issuer(), jwt.audience(), jwt.principalClaim(), jwt.principalPrefix())
+                                .strip());
             }
             if (tls != null) {
-                facts.put(OPTION + TlsKeys.CLIENT_AUTH.name() + suffix, listener.requiresCertificate() ? "required" : "not required");
+                facts.put(
+                        OPTION + TlsKeys.CLIENT_AUTH.name() + suffix,
+                        listener.requiresCertificate() ? "required" : "not required");
                 facts.put(OPTION + TlsKeys.PRINCIPAL_RULES.name() + suffix, Objects.toString(tls.principalRules(), ""));
             }
         });
         certificates.get().stream()
-                .filter(status -> security.listeners().containsKey(status.listener()) && security.listener(status.listener()).wantsCertificate())
+                .filter(status -> security.listeners().containsKey(status.listener())
+                        && security.listener(status.listener()).wantsCertificate())
                 .forEach(status -> facts.put(
                         OPTION + "the content of " + TlsKeys.CLIENT_CA.name() + " of the listener " + status.listener(),
                         describe(status.inUse().trusted())));
@@ -111,7 +126,8 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
         boolean welcomesAnonymous = access.isEnabled()
                 && security.listeners().values().stream().allMatch(ListenerSecuritySettings::allowsAnonymous);
         return security.listeners().keySet().stream()
-                .filter(name -> security.listener(name).isOpen() || (security.listener(name).allowsAnonymous() && !welcomesAnonymous))
+                .filter(name -> security.listener(name).isOpen()
+                        || (security.listener(name).allowsAnonymous() && !welcomesAnonymous))
                 .map(name -> name.toUpperCase(Locale.ROOT))
                 .toList();
     }
@@ -142,8 +158,8 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
     public List<Problem> checkCluster(HealthCheck.Cluster cluster) {
         SortedMap<Integer, Map<String, String>> facts = new TreeMap<>();
         cluster.reports().forEach((id, report) -> facts.put(id, report.facts()));
-        List<Problem> problems = new ArrayList<>(
-                compare(facts, facts.keySet().containsAll(cluster.image().brokers().keySet())));
+        List<Problem> problems = new ArrayList<>(compare(
+                facts, facts.keySet().containsAll(cluster.image().brokers().keySet())));
         SecurityImage entries = cluster.image().security();
         security.certificateNames()
                 .findMismatch(entries.acls(), entries.quotas(), entries)
@@ -154,7 +170,8 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
 
     /** @param isComplete whether every node has reported; one that has not may be a step behind */
     static List<Problem> compare(SortedMap<Integer, Map<String, String>> facts, boolean isComplete) {
-        return Stream.concat(incomplete(facts, isComplete).stream(), difference(facts).stream()).toList();
+        return Stream.concat(incomplete(facts, isComplete).stream(), difference(facts).stream())
+                .toList();
     }
 
     private static Optional<Problem> incomplete(SortedMap<Integer, Map<String, String>> facts, boolean isComplete) {
@@ -164,14 +181,16 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
         for (Step step : Step.values()) {
             List<Integer> nodes = nodesByValue(facts, STEP).get(step.name());
             if (nodes != null) {
-                String open = Objects.requireNonNull(facts.get(nodes.getFirst())).getOrDefault(OPEN_LISTENERS, "");
+                String open =
+                        Objects.requireNonNull(facts.get(nodes.getFirst())).getOrDefault(OPEN_LISTENERS, "");
                 String remedy = isComplete
                         ? "restart the nodes " + nodes + ", one at a time, with " + step.options
                         : "take the next step only when all nodes respond";
                 return Optional.of(Problem.warning(
                         "SECURITY_INCOMPLETE",
                         Problem.CLUSTER,
-                        "the cluster is only partly secured: " + step.risk + (step == Step.CLOSE_OPEN_LISTENERS ? open : "") + "; " + remedy));
+                        "the cluster is only partly secured: " + step.risk
+                                + (step == Step.CLOSE_OPEN_LISTENERS ? open : "") + "; " + remedy));
             }
         }
         return Optional.empty();
@@ -185,14 +204,15 @@ public record SecurityHealth(SecuritySettings security, AccessControl.Settings a
                 .sorted()
                 .filter(key -> nodesByValue(facts, key).size() > 1)
                 .findFirst()
-                .map(key -> Problem.warning(
-                        "SECURITY_OPTIONS_DIFFER",
-                        Problem.CLUSTER,
-                        key.substring(OPTION.length()) + " differs between the nodes ("
-                                + nodesByValue(facts, key).entrySet().stream()
-                                        .map(value -> "'" + value.getKey() + "' on " + value.getValue())
-                                        .collect(Collectors.joining(", "))
-                                + "), so a client's rights depend on its broker; make it the same on all, and restart those whose options change"));
+                .map(
+                        key -> Problem.warning(
+                                "SECURITY_OPTIONS_DIFFER",
+                                Problem.CLUSTER,
+                                key.substring(OPTION.length()) + " differs between the nodes ("
+                                        + nodesByValue(facts, key).entrySet().stream()
+                                                .map(value -> "'" + value.getKey() + "' on " + value.getValue())
+                                                .collect(Collectors.joining(", "))
+                                        + "), so a client's rights depend on its broker; make it the same on all, and restart those whose options change"));
     }
 
     private static Map<String, List<Integer>> nodesByValue(SortedMap<Integer, Map<String, String>> facts, String key) {

@@ -80,7 +80,9 @@ public final class ClientsApi {
                         SecurityServiceGrpc.getListClientsMethod(),
                         request.toBuilder().setNoForward(true).build(),
                         context.timeoutNanos(PEER_TIMEOUT_MS))
-                .exceptionally(_ -> ListClientsResponse.newBuilder().addMissingBrokers(peerId).build())
+                .exceptionally(_ -> ListClientsResponse.newBuilder()
+                        .addMissingBrokers(peerId)
+                        .build())
                 .thenCompose(share -> Futures.of(() -> charged(context, share)));
     }
 
@@ -90,7 +92,8 @@ public final class ClientsApi {
         return response;
     }
 
-    private ListClientsResponse merge(RequestContext context, ListClientsRequest request, List<ListClientsResponse> shares)
+    private ListClientsResponse merge(
+            RequestContext context, ListClientsRequest request, List<ListClientsResponse> shares)
             throws FailureException {
         String wanted = request.getListener().toUpperCase(Locale.ROOT);
         ListClientsResponse.Builder all = local(wanted);
@@ -108,7 +111,10 @@ public final class ClientsApi {
                 .sorted(Comparator.comparingLong(ListenerClient::getIdleMs))
                 .limit(MAX_CLIENTS)
                 .forEach(all::addClients);
-        return charged(context, all.setTruncated(all.getTruncated() || distinct.size() > MAX_CLIENTS).build());
+        return charged(
+                context,
+                all.setTruncated(all.getTruncated() || distinct.size() > MAX_CLIENTS)
+                        .build());
     }
 
     private static ListenerClient sum(ListenerClient one, ListenerClient other) {
@@ -123,13 +129,14 @@ public final class ClientsApi {
         listeners.forEach((name, clients) -> {
             if (wanted.isEmpty() || wanted.equals(name)) {
                 response.setTruncated(response.getTruncated() || clients.hasForgotten());
-                clients.list().forEach(use -> response.addClients(ListenerClient.newBuilder()
-                        .setListener(name)
-                        .setHost(use.client().host())
-                        .setPrincipal(use.client().principal())
-                        .setClientId(use.client().clientId())
-                        .setConnections(use.connections())
-                        .setIdleMs(use.idleMs())));
+                clients.list()
+                        .forEach(use -> response.addClients(ListenerClient.newBuilder()
+                                .setListener(name)
+                                .setHost(use.client().host())
+                                .setPrincipal(use.client().principal())
+                                .setClientId(use.client().clientId())
+                                .setConnections(use.connections())
+                                .setIdleMs(use.idleMs())));
             }
         });
         return response;

@@ -48,7 +48,9 @@ final class HealthMessages {
             BrokerRegistration registration = broker.registration();
             response.addBrokersBuilder()
                     .setId(registration.id())
-                    .addAllListeners(registration.listeners().stream().map(AdvertisedListener::toMessage).toList())
+                    .addAllListeners(registration.listeners().stream()
+                            .map(AdvertisedListener::toMessage)
+                            .toList())
                     .setPeerEndpoint(registration.peerEndpoint())
                     .setIncarnation(registration.incarnation().toString())
                     .setAlive(broker.alive())

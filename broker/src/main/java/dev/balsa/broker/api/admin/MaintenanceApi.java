@@ -36,8 +36,7 @@ public final class MaintenanceApi {
     private final ClusterRecovery recovery;
     private final AccessControl accessControl;
 
-    public MaintenanceApi(
-            ControllerRouter controller, ClusterRecovery recovery, AccessControl accessControl) {
+    public MaintenanceApi(ControllerRouter controller, ClusterRecovery recovery, AccessControl accessControl) {
         this.accessControl = accessControl;
         this.controller = controller;
         this.recovery = recovery;
@@ -87,8 +86,8 @@ public final class MaintenanceApi {
 
     private RedirectException redirect(int brokerId) {
         String message = "broker " + brokerId + " has newer metadata; send the request there";
-        return new RedirectException(Failure.of(ErrorReason.NO_LEADER, message)
-                .withLeader(new LeaderAndEpoch(brokerId, 0)));
+        return new RedirectException(
+                Failure.of(ErrorReason.NO_LEADER, message).withLeader(new LeaderAndEpoch(brokerId, 0)));
     }
 
     private static GetFeaturesResponse features(MetadataImage image) {

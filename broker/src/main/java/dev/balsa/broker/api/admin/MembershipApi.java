@@ -188,7 +188,8 @@ public final class MembershipApi {
             }
             CheckStopResponse.Builder response = CheckStopResponse.newBuilder();
             atRisk.forEach(partition -> response.addAtRisk(CommonMessages.target(partition)));
-            StopBlockers.of(cluster.problems(), brokers).forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
+            StopBlockers.of(cluster.problems(), brokers)
+                    .forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
             cluster.warnings().forEach(warning -> response.addWarnings(HealthMessages.problem(warning)));
             return CompletableFuture.completedFuture(response.build());
         });

@@ -371,7 +371,9 @@ public final class OffsetApi {
                                         AclOperation.READ,
                                         Resource.topic(offset.partition().topic())))
                                 .toList();
-                        offsets.forEach(offset -> access.logIfNotGranted(AclOperation.READ, Resource.topic(offset.partition().topic())));
+                        offsets.forEach(offset -> access.logIfNotGranted(
+                                AclOperation.READ,
+                                Resource.topic(offset.partition().topic())));
                         reserve(context, offsets, POSITION_BYTES);
                         OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
                         List<PartitionPositions.Query> queries = offsets.stream()

@@ -97,9 +97,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         }
         // The local replica learns of a new term before the leadership table does.
         var view = coordinator.view();
-        return view.term() > known.leaderEpoch()
-                ? new LeaderAndEpoch(view.leaderId(), view.term())
-                : known;
+        return view.term() > known.leaderEpoch() ? new LeaderAndEpoch(view.leaderId(), view.term()) : known;
     }
 
     /** The partitions that this broker is believed to lead. */

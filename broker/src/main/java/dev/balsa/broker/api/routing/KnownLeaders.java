@@ -136,5 +136,4 @@ public final class KnownLeaders implements LeaderLookup {
         }
         return new LeaderAndEpoch(leadership.brokerId(), leadership.term());
     }
-
 }

@@ -178,8 +178,7 @@ public final class PartitionRouter {
                     partition,
                     localLeader(partition),
                     result::complete,
-                    failure ->
-                            result.completeExceptionally(failure.toException()));
+                    failure -> result.completeExceptionally(failure.toException()));
         } catch (FailureException e) {
             result.completeExceptionally(e);
         }
@@ -194,9 +193,7 @@ public final class PartitionRouter {
         ReplicaView view = replica.view();
         boolean newer = view.term() > known.leader().leaderEpoch()
                 || (view.term() == known.leader().leaderEpoch() && view.leaderId() != LeaderAndEpoch.UNKNOWN_ID);
-        return newer
-                ? new LeaderAndEpoch(view.leaderId(), view.term())
-                : known.leader();
+        return newer ? new LeaderAndEpoch(view.leaderId(), view.term()) : known.leader();
     }
 
     private Target target(PartitionId partition, LeaderAndEpoch leader, @Nullable PartitionReplica replica) {

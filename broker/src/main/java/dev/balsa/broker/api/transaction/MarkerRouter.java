@@ -67,7 +67,8 @@ public final class MarkerRouter implements MarkerSender {
         handlers.add(TransactionPeerServiceGrpc.getWriteMarkersMethod(), (_, request) -> {
             List<Delivery> deliveries =
                     request.getMarkersList().stream().map(MarkerRouter::decode).toList();
-            List<CompletableFuture<Void>> written = deliveries.stream().map(this::writeLocally).toList();
+            List<CompletableFuture<Void>> written =
+                    deliveries.stream().map(this::writeLocally).toList();
             return Futures.all(written.stream().map(MarkerRouter::result).toList())
                     .thenApply(results -> WriteMarkersResponse.newBuilder()
                             .addAllResults(results)
@@ -107,8 +108,7 @@ public final class MarkerRouter implements MarkerSender {
     private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes) {
         List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
         if (targetId != LeaderAndEpoch.UNKNOWN_ID) {
-            WriteMarkersRequest.Builder request =
-                    WriteMarkersRequest.newBuilder();
+            WriteMarkersRequest.Builder request = WriteMarkersRequest.newBuilder();
             deliveries.forEach(delivery -> request.addMarkers(encode(delivery)));
             return peers.call(
                             targetId,

@@ -30,8 +30,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     private final PeerCalls peers;
     private final MonotonicClock clock;
 
-    public ParticipantRegistrar(
-            TransactionRouter router, PeerCalls peers, MonotonicClock clock) {
+    public ParticipantRegistrar(TransactionRouter router, PeerCalls peers, MonotonicClock clock) {
         this.router = router;
         this.peers = peers;
         this.clock = clock;
@@ -61,8 +60,8 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
 
     private CompletableFuture<Long> send(
             int brokerId, TransactionIdentity transaction, List<RaftGroupId> participants) {
-        RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
-                .setTransaction(TransactionMessages.message(transaction));
+        RegisterParticipantsRequest.Builder request =
+                RegisterParticipantsRequest.newBuilder().setTransaction(TransactionMessages.message(transaction));
         participants.forEach(participant -> request.addParticipants(participant.value()));
         return peers.call(
                         brokerId,

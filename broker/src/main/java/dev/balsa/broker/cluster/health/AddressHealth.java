@@ -31,7 +31,9 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
         BrokerRegistration self = metadata.image().broker(brokerId);
         return self == null
                 ? List.of()
-                : AdvertisedAddress.of(self).flatMap(address -> compareWithSocket(address).stream()).toList();
+                : AdvertisedAddress.of(self)
+                        .flatMap(address -> compareWithSocket(address).stream())
+                        .toList();
     }
 
     private Optional<Problem> compareWithSocket(AdvertisedAddress address) {
@@ -67,10 +69,12 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
         List<BrokerRegistration> nodes = image.brokers().values().stream()
                 .filter(node -> !image.membership().isDecommissioning(node.id()))
                 .toList();
-        List<AdvertisedAddress> all = nodes.stream().flatMap(AdvertisedAddress::of).toList();
+        List<AdvertisedAddress> all =
+                nodes.stream().flatMap(AdvertisedAddress::of).toList();
         List<Problem> problems = new ArrayList<>();
         all.forEach(address -> compare(address, all).ifPresent(problems::add));
-        problems.addAll(compareListeners(nodes.stream().filter(node -> !node.controllerOnly()).toList()));
+        problems.addAll(compareListeners(
+                nodes.stream().filter(node -> !node.controllerOnly()).toList()));
         return problems;
     }
 
@@ -83,9 +87,13 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
             return Optional.of(problem(address, true, "which is a wildcard address"));
         }
         if (address.isLoopback() && !others.stream().allMatch(AdvertisedAddress::isLoopback)) {
-            return Optional.of(problem(address, spansHosts, "which only its own machine can reach, unlike the addresses of other brokers"));
+            return Optional.of(problem(
+                    address,
+                    spansHosts,
+                    "which only its own machine can reach, unlike the addresses of other brokers"));
         }
-        List<AdvertisedAddress> sharing = others.stream().filter(address::hasSameEndpoint).toList();
+        List<AdvertisedAddress> sharing =
+                others.stream().filter(address::hasSameEndpoint).toList();
         if (!sharing.isEmpty()) {
             return shared(address, sharing, sharing.size() == others.size(), all);
         }
@@ -104,7 +112,8 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
 
     private static Optional<Problem> shared(
             AdvertisedAddress address, List<AdvertisedAddress> sharing, boolean byAll, List<AdvertisedAddress> all) {
-        String cause = "as brokers " + sharing.stream().map(AdvertisedAddress::brokerId).toList()
+        String cause = "as brokers "
+                + sharing.stream().map(AdvertisedAddress::brokerId).toList()
                 + " do, so connections reach the wrong broker";
         if (address.isOnOwnHost() && sharing.stream().noneMatch(AdvertisedAddress::isOnOwnHost)) {
             // The others have copied this broker's address.
@@ -113,7 +122,10 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
         if (address.isLoopback() && !address.isOnOwnHost()) {
             // Beside a listener for the network, this one may be meant for tools on each broker's machine.
             // A gRPC listener is no alternative for Kafka clients, which cannot work through one broker.
-            boolean hasAlternative = all.stream().anyMatch(other -> !other.isPeer() && !other.isLoopback() && (address.allowsLoadBalancer() || !other.allowsLoadBalancer()));
+            boolean hasAlternative = all.stream()
+                    .anyMatch(other -> !other.isPeer()
+                            && !other.isLoopback()
+                            && (address.allowsLoadBalancer() || !other.allowsLoadBalancer()));
             return Optional.of(problem(address, !hasAlternative, cause + "; no other machine can reach it"));
         }
         if (!address.allowsLoadBalancer()) {
@@ -156,8 +168,10 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
                 problems.add(Problem.warning(
                         LISTENERS_DIFFER,
                         Problem.CLUSTER,
-                        "the listener " + name + " is " + states + ", so its clients cannot use every broker; finish the"
-                                + " rolling restart, or define it alike on all (" + (name.equals("KAFKA") ? "kafka.listener, " : "")
+                        "the listener " + name + " is " + states
+                                + ", so its clients cannot use every broker; finish the"
+                                + " rolling restart, or define it alike on all ("
+                                + (name.equals("KAFKA") ? "kafka.listener, " : "")
                                 + "listeners, listener.security.protocol.map)"));
             }
         }

@@ -44,7 +44,9 @@ record AdvertisedAddress(int brokerId, String listener, Endpoint endpoint, Strin
         if (host.equals("localhost") || host.equals("localhost.localdomain")) {
             return LOOPBACK;
         }
-        return host.contains(":") ? HostNames.literal(host).map(InetAddress::getHostAddress).orElse(host) : host;
+        return host.contains(":")
+                ? HostNames.literal(host).map(InetAddress::getHostAddress).orElse(host)
+                : host;
     }
 
     boolean isPeer() {
@@ -56,7 +58,9 @@ record AdvertisedAddress(int brokerId, String listener, Endpoint endpoint, Strin
     }
 
     boolean isWildcard() {
-        return HostNames.literal(endpoint.host()).filter(InetAddress::isAnyLocalAddress).isPresent();
+        return HostNames.literal(endpoint.host())
+                .filter(InetAddress::isAnyLocalAddress)
+                .isPresent();
     }
 
     boolean isOnOwnHost() {
@@ -64,12 +68,15 @@ record AdvertisedAddress(int brokerId, String listener, Endpoint endpoint, Strin
     }
 
     boolean hasSameEndpoint(AdvertisedAddress other) {
-        return endpoint.port() == other.endpoint.port() && canonicalHost(endpoint).equals(canonicalHost(other.endpoint));
+        return endpoint.port() == other.endpoint.port()
+                && canonicalHost(endpoint).equals(canonicalHost(other.endpoint));
     }
 
     /** Whether this address has the machine and the port of another broker's listener. */
     boolean isAtSocketOf(AdvertisedAddress other) {
-        return endpoint.port() == other.endpoint.port() && !isOnOwnHost() && machineOf(endpoint).equals(other.machine);
+        return endpoint.port() == other.endpoint.port()
+                && !isOnOwnHost()
+                && machineOf(endpoint).equals(other.machine);
     }
 
     /** Whether the socket is bound to a loopback address, and this is another one or none. */

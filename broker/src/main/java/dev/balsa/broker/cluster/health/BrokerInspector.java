@@ -219,7 +219,9 @@ public final class BrokerInspector {
                     sources.ready().getAsBoolean(),
                     metadataVersion,
                     new BrokerReport.Disk(stats.health(), stalled, stats.corruptRanges(), stats.repairedRanges()),
-                    pings.keySet().stream().filter(id -> isUnreachable(id) || peers.hasDetour(id)).toList(),
+                    pings.keySet().stream()
+                            .filter(id -> isUnreachable(id) || peers.hasDetour(id))
+                            .toList(),
                     sources.clock().get(),
                     sources.limits().limits(),
                     ObjectStoreHealth.options(

@@ -24,7 +24,10 @@ import java.util.stream.Stream;
  * @param clock the system's, as in a handshake
  */
 public record CertificateHealth(
-        Supplier<List<TlsStatus>> listeners, Supplier<CompletableFuture<Void>> reload, MetadataSource metadata, InstantSource clock)
+        Supplier<List<TlsStatus>> listeners,
+        Supplier<CompletableFuture<Void>> reload,
+        MetadataSource metadata,
+        InstantSource clock)
         implements HealthCheck {
 
     static final String EXPIRED = "CERTIFICATE_EXPIRED";
@@ -38,7 +41,11 @@ public record CertificateHealth(
     public Optional<Probe> startProbe(int brokerId) {
         return Optional.of(new Probe(
                 reload.get().thenApply(_ -> List.of()),
-                Problem.warning(FILES_UNUSABLE, brokerId, "broker " + brokerId + " could not read its TLS files in time; check their file system and its CPU")));
+                Problem.warning(
+                        FILES_UNUSABLE,
+                        brokerId,
+                        "broker " + brokerId
+                                + " could not read its TLS files in time; check their file system and its CPU")));
     }
 
     @Override
@@ -46,7 +53,9 @@ public record CertificateHealth(
         // Listeners usually share their files, and then also their problems.
         Map<Problem, List<String>> affected = new LinkedHashMap<>();
         for (TlsStatus status : listeners.get()) {
-            check(status, brokerId).forEach(problem -> affected.computeIfAbsent(problem, _ -> new ArrayList<>()).add(status.listener()));
+            check(status, brokerId)
+                    .forEach(problem -> affected.computeIfAbsent(problem, _ -> new ArrayList<>())
+                            .add(status.listener()));
         }
         List<Problem> problems = new ArrayList<>();
         affected.forEach((problem, names) -> problems.add(new Problem(
@@ -67,22 +76,29 @@ public record CertificateHealth(
                         brokerId,
                         "the previous certificate stays in use and a restart would fail, because the TLS files are unusable: "
                                 + cause + "; correct them")));
-        inUse.path().forEach(certificate -> checkValidity(certificate, false, brokerId).ifPresent(problems::add));
+        inUse.path()
+                .forEach(certificate ->
+                        checkValidity(certificate, false, brokerId).ifPresent(problems::add));
         inUse.authorities().forEach(ca -> checkValidity(ca, true, brokerId).ifPresent(problems::add));
         if (!inUse.isForServers()) {
             problems.add(Problem.error(
-                    INVALID, brokerId, name(own) + " lacks the extended key usage serverAuth, so new connections fail" + REPLACE));
+                    INVALID,
+                    brokerId,
+                    name(own) + " lacks the extended key usage serverAuth, so new connections fail" + REPLACE));
         }
         Stream.ofNullable(metadata.image().broker(brokerId))
                 .flatMap(AdvertisedAddress::of)
                 .filter(address -> address.listener().equals(status.listener()))
                 .map(address -> address.endpoint().host())
                 .filter(host -> !HostNames.matches(own, host))
-                .forEach(host -> problems.add(Problem.warning(
-                        HOST_MISMATCH,
-                        brokerId,
-                        name(own) + " does not name the advertised host " + host + ", so clients that verify it cannot"
-                                + " connect; issue one with that subject alternative name, or advertise a host that it names")));
+                .forEach(
+                        host -> problems.add(
+                                Problem.warning(
+                                        HOST_MISMATCH,
+                                        brokerId,
+                                        name(own) + " does not name the advertised host " + host
+                                                + ", so clients that verify it cannot"
+                                                + " connect; issue one with that subject alternative name, or advertise a host that it names")));
         return problems;
     }
 
@@ -94,19 +110,25 @@ public record CertificateHealth(
         Problem.Severity severity = isTrusted ? Problem.Severity.WARNING : Problem.Severity.ERROR;
         String effect = isTrusted ? ", so most clients reject what it has signed" : ", so new connections fail";
         if (now.isAfter(expiry)) {
-            return Optional.of(new Problem(severity, EXPIRED, brokerId, name(certificate) + " has expired at " + expiry + effect + REPLACE));
+            return Optional.of(new Problem(
+                    severity, EXPIRED, brokerId, name(certificate) + " has expired at " + expiry + effect + REPLACE));
         }
         if (now.isBefore(start)) {
             return Optional.of(new Problem(
-                    severity, INVALID, brokerId,
-                    name(certificate) + " is not valid before " + start + effect + "; check the clock, or replace its files"));
+                    severity,
+                    INVALID,
+                    brokerId,
+                    name(certificate) + " is not valid before " + start + effect
+                            + "; check the clock, or replace its files"));
         }
         return now.plus(BrokerSecurity.EXPIRY_WARNING).isAfter(expiry)
-                ? Optional.of(Problem.warning("CERTIFICATE_EXPIRING", brokerId, name(certificate) + " expires at " + expiry + REPLACE))
+                ? Optional.of(Problem.warning(
+                        "CERTIFICATE_EXPIRING", brokerId, name(certificate) + " expires at " + expiry + REPLACE))
                 : Optional.empty();
     }
 
     private static String name(X509Certificate certificate) {
-        return (certificate.getBasicConstraints() < 0 ? "the certificate " : "the CA certificate ") + certificate.getSubjectX500Principal().getName();
+        return (certificate.getBasicConstraints() < 0 ? "the certificate " : "the CA certificate ")
+                + certificate.getSubjectX500Principal().getName();
     }
 }

@@ -216,7 +216,7 @@ record ClusterEvidence(
                 report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk(),
                 report == null ? List.of() : report.limits(),
                 report == null ? UNKNOWN : report.sizeBytes(),
- report == null ? List.of() : report.unreachablePeers());
+                report == null ? List.of() : report.unreachablePeers());
     }
 
     private static Stream<PartitionHealth.Replica> replicasOn(BrokerRegistration broker, PartitionHealth partition) {

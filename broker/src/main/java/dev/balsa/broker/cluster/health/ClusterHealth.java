@@ -63,6 +63,8 @@ public record ClusterHealth(
                         .collect(Collectors.toSet()),
                 controller.quorum(),
                 partitions.stream().map(PartitionHealth::quorum).toList(),
- brokers.stream().collect(Collectors.toMap(broker -> broker.registration().id(), Broker::unreachablePeers)));
+                brokers.stream()
+                        .collect(
+                                Collectors.toMap(broker -> broker.registration().id(), Broker::unreachablePeers)));
     }
 }

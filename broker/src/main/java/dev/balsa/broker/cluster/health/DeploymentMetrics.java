@@ -25,7 +25,11 @@ public record DeploymentMetrics(int brokerId, RackHealth racks, AddressHealth ad
     @Override
     public void collect(Samples samples) {
         MetadataImage image = addresses.metadata().image();
-        List<String> found = Stream.of(racks.check(image), AddressHealth.check(image), addresses.checkBroker(brokerId), certificates.checkBroker(brokerId))
+        List<String> found = Stream.of(
+                        racks.check(image),
+                        AddressHealth.check(image),
+                        addresses.checkBroker(brokerId),
+                        certificates.checkBroker(brokerId))
                 .flatMap(List::stream)
                 .map(Problem::kind)
                 .toList();

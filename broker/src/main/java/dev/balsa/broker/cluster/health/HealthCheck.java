@@ -1,8 +1,8 @@
 package dev.balsa.broker.cluster.health;
 
-import java.util.Map;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;

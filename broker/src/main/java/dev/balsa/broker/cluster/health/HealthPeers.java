@@ -34,7 +34,12 @@ public final class HealthPeers {
      *     thread
      */
     public HealthPeers(
-            int localId, PeerAddresses addresses, IntPredicate connected, IntPredicate detoured, PeerCalls peers, Executor decoder) {
+            int localId,
+            PeerAddresses addresses,
+            IntPredicate connected,
+            IntPredicate detoured,
+            PeerCalls peers,
+            Executor decoder) {
         this.localId = localId;
         this.addresses = addresses;
         this.connected = connected;

@@ -81,9 +81,11 @@ public record PeerTrustHealth(@Nullable PeerTls tls, PeerAddresses addresses) im
             for (var chain : chains.entrySet()) {
                 policy.getKey()
                         .check(chain.getValue())
-                        .ifPresent(rejection -> rejected.computeIfAbsent(rejection, _ -> new ArrayList<>()).add(chain.getKey()));
+                        .ifPresent(rejection -> rejected.computeIfAbsent(rejection, _ -> new ArrayList<>())
+                                .add(chain.getKey()));
             }
-            rejected.forEach((rejection, peers) -> policy.getValue().forEach(id -> problems.add(problem(id, peers, rejection))));
+            rejected.forEach(
+                    (rejection, peers) -> policy.getValue().forEach(id -> problems.add(problem(id, peers, rejection))));
         }
         chains.forEach((id, chain) -> checkHosts(id, chain.getFirst(), reports).ifPresent(problems::add));
         return problems;
@@ -101,7 +103,8 @@ public record PeerTrustHealth(@Nullable PeerTls tls, PeerAddresses addresses) im
                         + brokerId);
     }
 
-    private static Optional<Problem> checkHosts(int brokerId, X509Certificate certificate, Map<Integer, BrokerReport> reports) {
+    private static Optional<Problem> checkHosts(
+            int brokerId, X509Certificate certificate, Map<Integer, BrokerReport> reports) {
         return reports.values().stream()
                 .filter(report -> report.self().brokerId() != brokerId)
                 .flatMap(report -> Stream.ofNullable(report.facts().get(HOST_OF + brokerId)))
@@ -111,8 +114,9 @@ public record PeerTrustHealth(@Nullable PeerTls tls, PeerAddresses addresses) im
                 .map(host -> Problem.error(
                         REJECTED,
                         brokerId,
-                        "other brokers cannot open TLS connections to broker " + brokerId + ", because its peer certificate"
-                                + " does not name " + host + "; issue one with that subject alternative name, no restart is needed"));
+                        "other brokers cannot open TLS connections to broker " + brokerId
+                                + ", because its peer certificate" + " does not name " + host
+                                + "; issue one with that subject alternative name, no restart is needed"));
     }
 
     private static String encode(List<X509Certificate> certificates) {

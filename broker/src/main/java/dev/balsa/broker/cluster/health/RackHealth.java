@@ -49,7 +49,12 @@ public record RackHealth(List<Integer> initialControllers) implements HealthChec
                     "brokers " + unlabeled + " have no broker.rack, so each counts as a rack of its own and may share a"
                             + " real one with other replicas; set broker.rack on them, and restart them"));
         }
-        if (nodes.stream().map(racks::of).filter(rack -> !rack.isEmpty()).distinct().count() > 1) {
+        if (nodes.stream()
+                        .map(racks::of)
+                        .filter(rack -> !rack.isEmpty())
+                        .distinct()
+                        .count()
+                > 1) {
             problems.addAll(checkPartitions(racks, hosts));
             checkControllers(racks, nodes).ifPresent(problems::add);
         }
@@ -74,7 +79,9 @@ public record RackHealth(List<Integer> initialControllers) implements HealthChec
                         remedies.computeIfAbsent(brokers.size(), size -> partitionRemedy(racks, size, hosts)),
                         _ -> new Affected(new TreeSet<>(), new ArrayList<>()));
                 affected.racks().add(TopicName.quoted(rack));
-                affected.partitions().add(new PartitionId(assignment.topic(), assignment.partition().partition()));
+                affected.partitions()
+                        .add(new PartitionId(
+                                assignment.topic(), assignment.partition().partition()));
             });
         }
         List<Problem> problems = new ArrayList<>();

@@ -27,7 +27,8 @@ public final class StopBlockers {
         return problems.stream()
                 .filter(problem -> BREAK_CONNECTIONS.contains(problem.kind())
                         || (NEED_RESTART.contains(problem.kind()) && !isRepair)
-                        || (problem.kind().equals(CertificateHealth.FILES_UNUSABLE) && brokers.contains(problem.brokerId())))
+                        || (problem.kind().equals(CertificateHealth.FILES_UNUSABLE)
+                                && brokers.contains(problem.brokerId())))
                 .toList();
     }
 }

@@ -90,7 +90,8 @@ public final class GrpcErrors {
         String endpoint = endpoints.apply(leaderId);
         trailers.discardAll(LEADER_TRAILER);
         trailers.put(LEADER_TRAILER, leaderId + "@" + endpoint + ";epoch=" + info.getMetadataOrThrow(LEADER_EPOCH));
-        Any located = Any.pack(info.toBuilder().putMetadata("leader_endpoint", endpoint).build());
+        Any located = Any.pack(
+                info.toBuilder().putMetadata("leader_endpoint", endpoint).build());
         // Replaces the details in the trailers that it is given.
         var _ = StatusProto.toStatusRuntimeException(
                 StatusProto.fromStatusAndTrailers(status, trailers).toBuilder()

@@ -180,7 +180,10 @@ public final class GrpcPeerTransport implements PeerTransport, LinkMonitor.Peers
         addresses.current().forEach((id, address) -> {
             if (accepting != null && links.containsKey(id)) {
                 states.add(new LinkMonitor.PeerState(
-                        id, address.toString(), isConnected(id), accepting.framesFrom(id).get()));
+                        id,
+                        address.toString(),
+                        isConnected(id),
+                        accepting.framesFrom(id).get()));
             }
         });
         return states;

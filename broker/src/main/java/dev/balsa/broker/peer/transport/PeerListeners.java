@@ -60,8 +60,7 @@ public final class PeerListeners {
                         listeners,
                         () -> wrongPorts.handler(WrongPortLog.Listener.PEER, tls != null),
                         MAX_FRAMES_PER_READ);
-        builder
-                .bossEventLoopGroup(loops.group())
+        builder.bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
                 .directExecutor()

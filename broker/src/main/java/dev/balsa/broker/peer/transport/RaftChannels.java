@@ -2,8 +2,8 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.PeerRoutes;
-import dev.balsa.common.net.Endpoint;
 import dev.balsa.broker.peer.Traffic;
+import dev.balsa.common.net.Endpoint;
 import io.grpc.ManagedChannel;
 
 /** Opens gRPC channels for Raft traffic. The caller handles all reconnects and retries. */

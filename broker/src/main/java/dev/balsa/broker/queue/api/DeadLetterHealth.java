@@ -35,7 +35,8 @@ record DeadLetterHealth(DeadLetterRights rights) implements HealthCheck {
                         "DEAD_LETTERS_UNAUTHORIZED",
                         Problem.CLUSTER,
                         "once ACLs are enforced, group " + TopicName.quoted(queue.group())
-                                + " cannot use its dead-letter topic: " + e.failure().message()));
+                                + " cannot use its dead-letter topic: "
+                                + e.failure().message()));
             }
         }
         return List.of();

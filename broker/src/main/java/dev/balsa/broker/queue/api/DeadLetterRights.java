@@ -70,7 +70,8 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
             throws FailureException {
         Access access = accessControl.of(contextOf(author));
         Resource resource = Resource.topic(source);
-        if (access.isGranted(AclOperation.READ, Resource.topic(target)) && !rule.allows(access, AclOperation.READ, resource)) {
+        if (access.isGranted(AclOperation.READ, Resource.topic(target))
+                && !rule.allows(access, AclOperation.READ, resource)) {
             throw new FailureException(
                     resource.type().denial(),
                     "principal " + TopicName.quoted(author.principal()) + ", which has set the group's "
@@ -82,7 +83,8 @@ record DeadLetterRights(MetadataSource metadata, AccessControl accessControl, Me
     }
 
     /** Health reports a denial. The audit log does not, because the retries would crowd out those of clients. */
-    private static void require(Access access, AclOperation operation, String topic, Rule rule) throws FailureException {
+    private static void require(Access access, AclOperation operation, String topic, Rule rule)
+            throws FailureException {
         Resource resource = Resource.topic(topic);
         if (!rule.allows(access, operation, resource)) {
             throw new FailureException(

@@ -35,9 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class SecurityHealthTest {
-    private static final String PEERS = "peer.ssl.certificate.location=c peer.ssl.key.location=k peer.ssl.ca.location=a ";
-    private static final String LOGINS =
-            PEERS + "ssl.certificate.location=c ssl.key.location=k ssl.ca.location=a authentication.methods=certificate ";
+    private static final String PEERS =
+            "peer.ssl.certificate.location=c peer.ssl.key.location=k peer.ssl.ca.location=a ";
+    private static final String LOGINS = PEERS
+            + "ssl.certificate.location=c ssl.key.location=k ssl.ca.location=a authentication.methods=certificate ";
     private static final String SECURE = LOGINS + "authorization.enable=true ";
 
     @Test
@@ -49,11 +50,13 @@ class SecurityHealthTest {
         assertWarns("peer.ssl.mode=require", SECURE + "peer.ssl.mode=prefer");
         assertWarns("all clients are anonymous", PEERS);
         assertWarns("listeners PLAINTEXT;", SECURE + "listeners=PLAINTEXT://localhost:1");
-        assertWarns("listeners SSL;", SECURE + "listeners=SSL://localhost:1 listener.name.ssl.ssl.client.auth=requested");
+        assertWarns(
+                "listeners SSL;", SECURE + "listeners=SSL://localhost:1 listener.name.ssl.ssl.client.auth=requested");
         assertEquals("", warnings(true, SECURE.replace("=certificate", "=certificate,anonymous")));
         assertWarns("listeners HTTP;", SECURE + "http.listener=localhost:1 http.plaintext.enable=true");
         assertWarns("authorization.log.only=true", LOGINS);
-        assertWarns("[2], one at a time, with authorization.enable=true", SECURE, SECURE + "authorization.log.only=true");
+        assertWarns(
+                "[2], one at a time, with authorization.enable=true", SECURE, SECURE + "authorization.log.only=true");
         assertEquals("", warnings(true, SECURE, SECURE));
     }
 
@@ -75,7 +78,9 @@ class SecurityHealthTest {
         SecurityHealth node = health(SECURE, new ArrayList<>());
         SortedMap<Integer, Map<String, String>> facts = new TreeMap<>();
         for (int id : List.of(1, 2)) {
-            var ca = Pem.read(CertificateAuthority.openOrCreate(directory.resolve("ca" + id)).certificateFile()).certificates();
+            var ca = Pem.read(CertificateAuthority.openOrCreate(directory.resolve("ca" + id))
+                            .certificateFile())
+                    .certificates();
             var status = new TlsStatus("GRPC", new ListenerCertificates(ca, ca), Optional.empty());
             facts.put(id, new SecurityHealth(node.security(), node.access(), () -> List.of(status)).facts());
         }
@@ -86,7 +91,8 @@ class SecurityHealthTest {
     void aSubjectIsNoPrincipalUnlessTheRulesMakeItOne() throws Exception {
         String subject = "User:CN=billing,OU=Shop,O=Acme";
         List<String> problems = new ArrayList<>();
-        CertificateNames names = health(SECURE + "super.users=" + subject, problems).security().certificateNames();
+        CertificateNames names =
+                health(SECURE + "super.users=" + subject, problems).security().certificateNames();
         assertTrue(problems.getFirst().contains("use User:billing,"), problems::toString);
         assertEquals("", warnings(true, SECURE + "ssl.principal.mapping.rules=DEFAULT super.users=" + subject));
         assertEquals("", warnings(true, SECURE + "super.users=User:billing;" + subject));
@@ -95,8 +101,12 @@ class SecurityHealthTest {
         for (String principal : List.of(subject, "User:billing", "User:YQ==", "User:=\\", "User:OU=Shop")) {
             List<Acl> acls = List.of(Acl.allow(principal, AclOperation.READ, Resource.topic("orders")));
             List<Quota> quotas = List.of(new Quota(principal, 2_000, 0));
-            assertEquals(principal.equals(subject), names.findMismatch(acls, List.of(), none).isPresent());
-            assertEquals(principal.equals(subject), names.findMismatch(List.of(), quotas, none).isPresent());
+            assertEquals(
+                    principal.equals(subject),
+                    names.findMismatch(acls, List.of(), none).isPresent());
+            assertEquals(
+                    principal.equals(subject),
+                    names.findMismatch(List.of(), quotas, none).isPresent());
         }
     }
 
@@ -112,7 +122,9 @@ class SecurityHealthTest {
             facts.put(facts.size() + 1, health(options, problems).facts());
         }
         assertEquals(List.of(), problems);
-        return SecurityHealth.compare(facts, isComplete).stream().map(Problem::message).collect(Collectors.joining("\n"));
+        return SecurityHealth.compare(facts, isComplete).stream()
+                .map(Problem::message)
+                .collect(Collectors.joining("\n"));
     }
 
     private static SecurityHealth health(String options, List<String> problems) throws Exception {
@@ -124,6 +136,7 @@ class SecurityHealthTest {
                 .read();
         return new SecurityHealth(
                 SecuritySettings.of(config, ListenerConfig.all(config, problems), problems),
-                new AccessControl.Settings(Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS))), List::of);
+                new AccessControl.Settings(Enforcement.of(config), Set.copyOf(config.get(BrokerKeys.SUPER_USERS))),
+                List::of);
     }
 }

@@ -25,12 +25,15 @@ class ReplicaSelectorTest {
     @Test
     void nearbyBrokerHasTheRackAndTheListenerOfTheClient() {
         ReplicaSelector selector = selector(true);
-        assertTrue(
-                selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(1));
-        assertFalse(
-                selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(2));
-        assertFalse(
-                selector.forRack("b", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")).isNearby().test(1));
+        assertTrue(selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC"))
+                .isNearby()
+                .test(1));
+        assertFalse(selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC"))
+                .isNearby()
+                .test(2));
+        assertFalse(selector.forRack("b", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC"))
+                .isNearby()
+                .test(1));
         assertFalse(selector.forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "OTHER"))
                 .isNearby()
                 .test(1));
@@ -38,6 +41,8 @@ class ReplicaSelectorTest {
 
     @Test
     void referralsCanBeTurnedOff() {
-        assertEquals(ReadPreference.ANY_REPLICA, selector(false).forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")));
+        assertEquals(
+                ReadPreference.ANY_REPLICA,
+                selector(false).forRack("a", broker -> broker.endpoint(ListenerProtocol.GRPC, "GRPC")));
     }
 }

@@ -31,18 +31,31 @@ class AddressHealthTest {
 
     private void register(int id, String peer, AdvertisedListener... listeners) {
         cluster.apply(MetadataRecords.brokerRegistered(new BrokerRegistration(
-                id, new UUID(id, id), List.of(listeners), peer, "", listeners.length == 0, FeatureRange.SUPPORTED, Map.of())));
+                id,
+                new UUID(id, id),
+                List.of(listeners),
+                peer,
+                "",
+                listeners.length == 0,
+                FeatureRange.SUPPORTED,
+                Map.of())));
     }
 
     /** E for an error or W for a warning, and the broker. */
     private static String summary(List<Problem> problems) {
-        return problems.stream().map(problem -> (problem.isWarning() ? "W" : "E") + problem.brokerId()).collect(Collectors.joining(" "));
+        return problems.stream()
+                .map(problem -> (problem.isWarning() ? "W" : "E") + problem.brokerId())
+                .collect(Collectors.joining(" "));
     }
 
     @Test
     void aReachableGrpcListenerDoesNotHelpKafkaClients() {
         for (int id : List.of(1, 2)) {
-            register(id, "h" + id + ":9", listener(ListenerProtocol.GRPC, "h" + id + ":1"), listener(ListenerProtocol.KAFKA, "localhost:2"));
+            register(
+                    id,
+                    "h" + id + ":9",
+                    listener(ListenerProtocol.GRPC, "h" + id + ":1"),
+                    listener(ListenerProtocol.KAFKA, "localhost:2"));
         }
         assertEquals("E1 E2", summary(AddressHealth.check(cluster.image())));
     }
@@ -90,7 +103,8 @@ class AddressHealthTest {
     })
     void comparesWithTheSocket(String bound, String advertised, String expected) {
         register(1, "a:9", listener(ListenerProtocol.GRPC, advertised));
-        var health = new AddressHealth(cluster::image, Map.of("GRPC", Endpoint.parse(bound), "KAFKA", Endpoint.parse("0.0.0.0:2")));
+        var health = new AddressHealth(
+                cluster::image, Map.of("GRPC", Endpoint.parse(bound), "KAFKA", Endpoint.parse("0.0.0.0:2")));
         assertEquals(expected, summary(health.checkBroker(1)));
     }
 
@@ -104,12 +118,18 @@ class AddressHealthTest {
     @Test
     void listenerThatIsBeingRolledOutIsOneWarning() {
         register(1, "a:9", listener(ListenerProtocol.GRPC, "a:1"), listener(ListenerProtocol.KAFKA, "a:2"));
-        register(2, "b:9", listener(ListenerProtocol.GRPC, "b:1"), new AdvertisedListener("KAFKA", ListenerProtocol.KAFKA, SecurityProtocol.SSL, "b:2"));
+        register(
+                2,
+                "b:9",
+                listener(ListenerProtocol.GRPC, "b:1"),
+                new AdvertisedListener("KAFKA", ListenerProtocol.KAFKA, SecurityProtocol.SSL, "b:2"));
         register(3, "c:9", listener(ListenerProtocol.GRPC, "c:1"));
         register(4, "controller:9");
         List<Problem> problems = AddressHealth.check(cluster.image());
         assertEquals("W-1", summary(problems));
-        assertTrue(problems.getFirst().message().contains("SSL on brokers [2] and missing on brokers [3]"), problems::toString);
+        assertTrue(
+                problems.getFirst().message().contains("SSL on brokers [2] and missing on brokers [3]"),
+                problems::toString);
     }
 
     @Test

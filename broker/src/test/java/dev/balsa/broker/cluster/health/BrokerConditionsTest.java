@@ -37,10 +37,11 @@ class BrokerConditionsTest {
         var reached = new LimitUsage(Limit.PRODUCERS, 100, 100, 0);
         assertEquals(
                 List.of("LIMIT_REACHED"),
-                new BrokerConditions(List.of(near, reached), OptionalLong.of(1), OptionalLong.empty()).problems(1).stream()
-                        .filter(problem -> !problem.isWarning())
-                        .map(Problem::kind)
-                        .toList());
+                new BrokerConditions(List.of(near, reached), OptionalLong.of(1), OptionalLong.empty())
+                        .problems(1).stream()
+                                .filter(problem -> !problem.isWarning())
+                                .map(Problem::kind)
+                                .toList());
     }
 
     private static OptionalLong forecast(LongUnaryOperator availableAtSecond) {

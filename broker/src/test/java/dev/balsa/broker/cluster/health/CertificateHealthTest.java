@@ -42,7 +42,8 @@ class CertificateHealthTest {
 
     private final Map<String, KeyPair> keys = new HashMap<>();
 
-    private X509Certificate issue(String name, String issuer, int fromDay, int untilDay, GeneralName... hosts) throws Exception {
+    private X509Certificate issue(String name, String issuer, int fromDay, int untilDay, GeneralName... hosts)
+            throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(256);
         var builder = new JcaX509v3CertificateBuilder(
@@ -55,19 +56,24 @@ class CertificateHealthTest {
         if (hosts.length > 0) {
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
         }
-        PrivateKey key = keys.computeIfAbsent(issuer, _ -> generator.generateKeyPair()).getPrivate();
-        return new JcaX509CertificateConverter().getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+        PrivateKey key =
+                keys.computeIfAbsent(issuer, _ -> generator.generateKeyPair()).getPrivate();
+        return new JcaX509CertificateConverter()
+                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
     }
 
     private static String check(String address, List<X509Certificate> chain, List<X509Certificate> trusted) {
         MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
-                .apply(MetadataRecords.brokerRegistered(new BrokerRegistration(1, new UUID(1, 1), address, "peer:1", "", false)))
+                .apply(MetadataRecords.brokerRegistered(
+                        new BrokerRegistration(1, new UUID(1, 1), address, "peer:1", "", false)))
                 .image();
         List<TlsStatus> listeners = Stream.of("GRPC", "http")
                 .map(name -> new TlsStatus(name, new ListenerCertificates(chain, trusted), Optional.empty()))
                 .toList();
         return new CertificateHealth(() -> listeners, CompletableFuture::new, () -> image, () -> NOW)
-                .checkBroker(1).stream().map(problem -> problem.severity() + " " + problem.kind()).collect(Collectors.joining(", "));
+                .checkBroker(1).stream()
+                        .map(problem -> problem.severity() + " " + problem.kind())
+                        .collect(Collectors.joining(", "));
     }
 
     @ParameterizedTest
@@ -82,32 +88,47 @@ class CertificateHealthTest {
         "root, -9, 6, WARNING CERTIFICATE_EXPIRING",
         "root, -9, -1, WARNING CERTIFICATE_EXPIRED"
     })
-    void everyCertificateOfThePathIsChecked(String changed, int fromDay, int untilDay, String expected) throws Exception {
+    void everyCertificateOfThePathIsChecked(String changed, int fromDay, int untilDay, String expected)
+            throws Exception {
         List<X509Certificate> path = new ArrayList<>();
         for (String name : List.of("host", "intermediate", "root")) {
             String issuer = name.equals("host") ? "intermediate" : "root";
             path.add(name.equals(changed) ? issue(name, issuer, fromDay, untilDay) : issue(name, issuer, -9, 99));
         }
-        assertEquals(expected, check("host:1", path.subList(0, 2), List.of(path.get(2), issue("next", "next", -9, 999))));
+        assertEquals(
+                expected, check("host:1", path.subList(0, 2), List.of(path.get(2), issue("next", "next", -9, 999))));
         assertEquals(expected, check("host:1", path, List.of()));
     }
 
     @Test
     void expiredCaMattersOnlyWithoutASuccessor() throws Exception {
-        List<X509Certificate> chain = List.of(issue("host", "ca", -9, 99), issue("ca", "root", -9, -1), issue("ca", "root", -9, 99));
+        List<X509Certificate> chain =
+                List.of(issue("host", "ca", -9, 99), issue("ca", "root", -9, -1), issue("ca", "root", -9, 99));
         X509Certificate old = issue("old", "old", -9, -1);
         assertEquals("", check("host:1", chain, List.of(old, issue("new", "new", -9, 99))));
         assertEquals("WARNING CERTIFICATE_EXPIRED", check("host:1", chain, List.of(old)));
     }
 
     @ParameterizedTest
-    @CsvSource({"B1.example.com, true", "[fd00::1], true", "a.b.example.com, false", "example.com, false", "host, false", "10.0.0.1, false"})
+    @CsvSource({
+        "B1.example.com, true",
+        "[fd00::1], true",
+        "a.b.example.com, false",
+        "example.com, false",
+        "host, false",
+        "10.0.0.1, false"
+    })
     void certificateMustNameTheAdvertisedHost(String host, boolean matches) throws Exception {
         X509Certificate certificate = issue(
-                "host", "ca", -9, 99,
+                "host",
+                "ca",
+                -9,
+                99,
                 new GeneralName(GeneralName.dNSName, "*.example.com"),
                 new GeneralName(GeneralName.dNSName, "10.0.0.1"),
                 new GeneralName(GeneralName.iPAddress, "fd00:0:0:0:0:0:0:1"));
-        assertEquals(matches ? "" : "WARNING CERTIFICATE_HOST_MISMATCH", check(host + ":1", List.of(certificate), List.of()));
+        assertEquals(
+                matches ? "" : "WARNING CERTIFICATE_HOST_MISMATCH",
+                check(host + ":1", List.of(certificate), List.of()));
     }
 }

@@ -27,7 +27,8 @@ class ReadThrottleTest {
     /** A connection, and one call on it whose message comes in parts. */
     private final class Client {
         private final ReadThrottle throttle = new ReadThrottle(connections, "client");
-        private final EmbeddedChannel channel = new EmbeddedChannel(connections.progressOf(throttle.connection()), throttle);
+        private final EmbeddedChannel channel =
+                new EmbeddedChannel(connections.progressOf(throttle.connection()), throttle);
         private final CallTracer call = new CallTracer(connections);
 
         Client() {

@@ -124,7 +124,9 @@ class DetourTest {
     void lossOfTheThirdBrokerDoesNotLookLikeACrashOfTheTarget() throws InterruptedException {
         third.shutdownNow().awaitTermination();
 
-        assertNull(assertThrows(StatusRuntimeException.class, () -> call(new byte[1])).getStatus().getCause());
+        assertNull(assertThrows(StatusRuntimeException.class, () -> call(new byte[1]))
+                .getStatus()
+                .getCause());
     }
 
     private byte[] call(byte[] request) {

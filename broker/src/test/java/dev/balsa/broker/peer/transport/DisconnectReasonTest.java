@@ -105,7 +105,7 @@ class DisconnectReasonTest {
                         }
                     });
             connection.open();
-        connection.send(HELLO);
+            connection.send(HELLO);
             Socket client = socket.accept();
             Socket server = new Socket("127.0.0.1", broker.port());
             Thread.ofPlatform().daemon().start(() -> relay(client, server));
