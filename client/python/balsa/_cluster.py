@@ -10,7 +10,7 @@ from ._call import Call, Response, Traffic
 from ._deadline import expired
 from ._errors import AttemptError, BalsaError, is_authentication_failure, of_partition
 from ._leaders import Leaders
-from ._monitor import Monitor, subject_of
+from ._monitor import Monitor, coordinator_search, subject_of
 from ._progress import ProgressLog
 from ._records import TopicPartition
 from ._security import Security
@@ -23,6 +23,7 @@ log = logging.getLogger("balsa")
 _MAX_TIMEOUT = 86_400.0
 _RECONNECT_INTERVAL = 2.0
 _MAX_RECONNECT_INTERVAL = 30.0
+_COORDINATOR_MAX_AGE = 10.0
 _MAX_BACKOFF = 1.0
 # With its id, stands for the address of a broker that lacks this client's listener.
 _UNLISTED = "broker "
@@ -55,6 +56,8 @@ class Cluster:
         self.id = ""
         self.single_address = single_address
         self.progress = ProgressLog()
+        # The latest search for a coordinator, by the type of its response. A client mostly uses one of each kind.
+        self._searches: dict[type, Call[Any]] = {}
         # The partitions for which the latest metadata named no leader.
         self.leaderless: set[TopicPartition] = set()
         self._transport = Transport(security, client_id)
@@ -196,13 +199,15 @@ class Cluster:
         on_done: Callable[[], None] | None = None,
         partitions: Collection[TopicPartition] = (),
     ) -> Call[Response]:
-        """Sends one request, by default to any broker. It fails early if it is overdue and one of the partitions moves.
+        """Sends one request, by default to its coordinator or to any broker.
 
+        It fails early if it is overdue and one of the partitions moves.
         A request that carries or asks for records also has the timeout of its transfer window.
         """
         if "cluster_id" in request.DESCRIPTOR.fields_by_name:
             request.cluster_id = self.id
-        call = self._transport.start(self.via(endpoint), request, response, timeout, on_done)
+        endpoint = self.via(endpoint or self._coordinator(request))
+        call = self._transport.start(endpoint, request, response, timeout, on_done)
         call.partitions = partitions
         return call
 
@@ -215,6 +220,8 @@ class Cluster:
             if error.retriable or error.reason == "TLS_HANDSHAKE_FAILED":
                 self.progress.stalled(subjects, call.endpoint, error)
                 self.avoid(call.endpoint, error)
+                if subject:
+                    self._searches.clear()
             raise
         self.progress.succeeded(subjects)
         return response
@@ -260,6 +267,21 @@ class Cluster:
     def close(self) -> None:
         self._closed.set()
         self._monitor.close()
+
+    def _coordinator(self, request: Any) -> str:
+        """Returns the address of a request's coordinator. Until that is found, it is empty, and any broker forwards."""
+        if self.single_address or not (wanted := coordinator_search(subject_of(request))):
+            return ""
+        query, response = wanted
+        search = self._searches.get(response)
+        if search and search.request != query:
+            search = None
+        if not search or expired(search.started + _COORDINATOR_MAX_AGE):
+            self._searches[response] = self._transport.start(self.via(""), query, response, REQUEST_TIMEOUT, None)
+        try:
+            return str(search.result().coordinator.endpoint) if search and search.done() else ""
+        except AttemptError:
+            return ""
 
     def _retry(
         self,

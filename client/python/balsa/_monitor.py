@@ -2,21 +2,20 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Collection, Iterable
+from typing import Any, Protocol
 
-from ._call import OVERDUE_AFTER, Call
+from ._call import OVERDUE_AFTER, Call, Response
 from ._errors import AttemptError, BalsaError, is_authentication_failure
+from ._progress import ProgressLog
+from ._records import TopicPartition
 from ._retry_budget import RetryBudget
 from ._transport import Transport
 from ._window import MAX_FACTOR, REQUEST_TIMEOUT
 from .v1.group_pb2 import FindCoordinatorRequest, FindCoordinatorResponse
-from .v1.metadata_pb2 import GetMetadataResponse
+from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
 from .v1.queue_pb2 import ReceiveRequest
 from .v1.transaction_pb2 import FindTransactionCoordinatorRequest, FindTransactionCoordinatorResponse
-
-if TYPE_CHECKING:
-    from ._cluster import Cluster
 
 log = logging.getLogger("balsa")
 
@@ -40,10 +39,33 @@ def subject_of(request: Any) -> tuple[str, str] | None:
     return ("the queue of group", request.group) if method in ("Receive", "Acknowledge") else None
 
 
+def coordinator_search(subject: tuple[str, str] | None) -> tuple[Any, Any] | None:
+    """Returns the request and the response type that find the coordinator of a subject, if it has one."""
+    if subject and subject[0] == "group":
+        return FindCoordinatorRequest(group=subject[1]), FindCoordinatorResponse
+    if subject and subject[0] == "transactional id":
+        return FindTransactionCoordinatorRequest(transactional_id=subject[1]), FindTransactionCoordinatorResponse
+    return None
+
+
+class Routes(Protocol):
+    """What the monitor reads and updates of a Cluster."""
+
+    progress: ProgressLog
+
+    def watched(self) -> set[str]: ...
+    def via(self, endpoint: str) -> str: ...
+    def after(self, endpoint: str, doubted: Collection[str] = ()) -> str: ...
+    def moved_since(self, started: float, partitions: Iterable[TopicPartition]) -> bool: ...
+    def metadata_request(self, topics: Collection[str]) -> GetMetadataRequest: ...
+    def finish(self, call: Call[Response]) -> Response: ...
+    def update(self, requested: Collection[str], response: GetMetadataResponse, broker: str) -> None: ...
+
+
 class Monitor:
     """The thread that refreshes a cluster's metadata and ends its hopeless calls. It waits for no broker."""
 
-    def __init__(self, cluster: "Cluster", transport: Transport, on_update: Callable[[], None]) -> None:
+    def __init__(self, cluster: Routes, transport: Transport, on_update: Callable[[], None]) -> None:
         self.last_error: BalsaError | None = None
         self._cluster = cluster
         self._transport = transport
@@ -157,10 +179,10 @@ class Monitor:
                 return
         if self._cluster.moved_since(call.started, partitions):
             call.abandon("the leader has moved")
-        elif subject and subject[0] in ("group", "transactional id"):
-            self._find_coordinator(call, subject[0] == "group", subject[1], doubted, now)
+        elif search := coordinator_search(subject):
+            self._find_coordinator(call, *search, doubted, now)
 
-    def _find_coordinator(self, call: Call[Any], of_group: bool, name: str, doubted: set[str], now: float) -> None:
+    def _find_coordinator(self, call: Call[Any], request: Any, response: Any, doubted: set[str], now: float) -> None:
         if search := self._searches.get(call):
             if search.done():
                 _compare_coordinator(call, search)
@@ -169,10 +191,6 @@ class Monitor:
             search.cancel()
         # The broker that holds the call shows which term it relies on, and the others whether there is a later one.
         endpoint = self._cluster.after(search.endpoint, doubted) if search else call.endpoint
-        request = (
-            FindCoordinatorRequest(group=name) if of_group else FindTransactionCoordinatorRequest(transactional_id=name)
-        )
-        response: Any = FindCoordinatorResponse if of_group else FindTransactionCoordinatorResponse
         self._searches[call] = self._transport.start(endpoint, request, response, REQUEST_TIMEOUT, self._wake.set)
 
 

@@ -166,6 +166,13 @@ class RoutingTest(Simulation):
         self.run_for(3)
         self.assertFalse(any(each.forgotten for each in self.connections))
 
+    def test_commits_go_to_the_coordinator_once_it_is_found(self):
+        self.leaders = [(C, 1)]
+        self.connect()
+        self.assertEqual(A, self.commit().endpoint)
+        self.run_for(1)
+        self.assertEqual(C, self.commit().endpoint)
+
     def test_replaced_connection_is_still_probed(self):
         self.connect(single_address=True)
         for connection in self.connections:

@@ -105,6 +105,7 @@ public final class LinkMonitor implements AutoCloseable {
     private final List<Ping> pings = new ArrayList<>();
     private long ticks;
     private boolean isClosed;
+    private volatile boolean isInMinority;
 
     /**
      * @param network opens direct channels
@@ -128,6 +129,9 @@ public final class LinkMonitor implements AutoCloseable {
                 }
             }
             pings.removeIf(ping -> ping.result().isDone());
+            long heard =
+                    1 + links.values().stream().filter(link -> !link.isSilent()).count();
+            isInMinority = 2 * heard <= 1 + links.size();
             boolean allWork = links.values().stream().allMatch(Link::works);
             for (Link link : links.values()) {
                 if ((allWork && pings.isEmpty()) || !link.worksDirectly()) {
@@ -138,6 +142,11 @@ public final class LinkMonitor implements AutoCloseable {
                 }
             }
         });
+    }
+
+    /** Whether this broker hears at most half of the nodes, which shows seconds before its connections time out. */
+    public boolean isInMinority() {
+        return isInMinority;
     }
 
     private void update(List<PeerState> states) {

@@ -36,6 +36,7 @@ final class PeerConnections {
     final PeerCalls control;
 
     final PeerCalls relay;
+    final LinkMonitor monitor;
     final ForwardingCalls forwarding;
 
     /** Names no caller, so that a node that rollback detection has not admitted can still check the cluster. */
@@ -89,7 +90,7 @@ final class PeerConnections {
         recovery = new GrpcPeerCalls(handlers, unshared, List.of(), RecoveryPeers.MAX_RESPONSE_BYTES, _ -> false);
         maintenance =
                 new GrpcPeerCalls(handlers, unshared, List.of(caller), RecoveryPeers.MAX_RESPONSE_BYTES, _ -> false);
-        var monitor = new LinkMonitor(routes, context.network().calls(), replication.transport, id -> {
+        monitor = new LinkMonitor(routes, context.network().calls(), replication.transport, id -> {
             forClients.forEach(channels -> channels.abort(id));
             if (!replication.transport.isConnected(id)) {
                 controlChannels.abort(id);

@@ -110,6 +110,7 @@ final class QueueAssembly {
                 resolver,
                 core.partitions(),
                 core.control().leaders::version,
+                core.control().peers.monitor::isInMinority,
                 deliveryPeers,
                 core.quotas(),
                 clock,

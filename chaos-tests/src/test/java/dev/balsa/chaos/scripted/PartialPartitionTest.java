@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.grpc.protocol.GrpcErrors;
 import dev.balsa.chaos.simulated.BlockingKafkaConnection;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -232,6 +233,18 @@ class PartialPartitionTest {
         for (int broker : cluster.running()) {
             assertEquals(-1, cluster.via(broker).metadata("jobs", 0).getLeader().getLeaderId());
         }
+    }
+
+    @Test
+    void isolatedBrokerDoesNotKeepAWorkerWaiting() {
+        ScriptedCluster cluster = withQueue(3, 3);
+        var receive = new TextCalls(cluster, 1).start(QueueServiceGrpc.getReceiveMethod(), QUEUE + "wait_ms: 20000");
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.isolate(1);
+        cluster.advance(Duration.ofMillis(3_500));
+
+        assertTrue(GrpcErrors.ofForwarded(receive.exceptionNow(), 1).reason().isRetriable());
+        cluster.heal();
     }
 
     @Test

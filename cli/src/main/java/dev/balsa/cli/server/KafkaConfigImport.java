@@ -97,7 +97,8 @@ final class KafkaConfigImport {
                         Map.of(BrokerKeys.AUTHORIZATION_ENABLE.name(), Boolean.toString(!value.isEmpty())));
             default ->
                 isForControllerListener(name)
-                        ? ImportedOption.dropped(name, "The options peer.ssl.* secure the connections between nodes.")
+                        ? ImportedOption.dropped(
+                                name, "Set peer.ssl.ca.location to secure the connections between nodes.")
                         : unchanged(name, value);
         };
     }

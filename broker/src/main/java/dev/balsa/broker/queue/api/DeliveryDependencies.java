@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -26,6 +27,7 @@ import java.util.function.LongSupplier;
  * What the classes that deliver the records of queues share.
  *
  * @param leadersVersion grows when a leader changes
+ * @param isInMinority whether this broker reaches at most half of the nodes
  * @param responses decodes and sends large responses
  * @param encoding builds and validates batches
  */
@@ -35,6 +37,7 @@ public record DeliveryDependencies(
         QueueResolver resolver,
         PartitionRouter router,
         LongSupplier leadersVersion,
+        BooleanSupplier isInMinority,
         DeliveryPeers peers,
         Quotas quotas,
         MonotonicClock clock,

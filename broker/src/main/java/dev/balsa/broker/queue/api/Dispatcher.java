@@ -125,6 +125,7 @@ final class Dispatcher {
     private final Set<Attempt> attempts = new LinkedHashSet<>();
     private Failure lastFailure = Failures.noLeader("no leader is known at the moment");
     private @Nullable Failure ifEmpty;
+    private boolean failsAtOnce;
     private boolean isClosed;
 
     /** @param giveBack unlocks records whose call has ended */
@@ -183,9 +184,16 @@ final class Dispatcher {
         }
     }
 
-    /** Sets the error that replaces an empty response, or null for none. */
-    void failIfEmpty(@Nullable Failure failure) {
+    /**
+     * @param failure the error that replaces an empty response, or null for none
+     * @param atOnce whether calls fail without waiting, because another broker is more likely to have records
+     */
+    void failIfEmpty(@Nullable Failure failure, boolean atOnce) {
         ifEmpty = failure;
+        failsAtOnce = atOnce;
+        if (atOnce) {
+            List.copyOf(waiting).forEach(this::endWait);
+        }
     }
 
     boolean isSuspended(Source source) {
@@ -277,7 +285,7 @@ final class Dispatcher {
     }
 
     private boolean isWorthWaiting() {
-        return !isClosed && !(slots.isEmpty() && lastFailure.reason() == ErrorReason.NOT_LEADER);
+        return !isClosed && !failsAtOnce && !(slots.isEmpty() && lastFailure.reason() == ErrorReason.NOT_LEADER);
     }
 
     private boolean isUnavailable() {

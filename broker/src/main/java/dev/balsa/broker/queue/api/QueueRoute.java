@@ -209,11 +209,13 @@ final class QueueRoute {
             outageStartNanos = nowNanos;
         }
         hasOutage = missing >= 0;
+        boolean isCutOff = hasOutage && shared.isInMinority().getAsBoolean();
         brokers.failIfEmpty(
-                !hasOutage || nowNanos - outageStartNanos < OUTAGE_NANOS
+                !hasOutage || (!isCutOff && nowNanos - outageStartNanos < OUTAGE_NANOS)
                         ? null
                         : Failures.noLeader("this broker reaches no leader of " + new PartitionId(topic, missing)
-                                + ", and the other partitions have no available records"));
+                                + ", and the other partitions have no available records"),
+                isCutOff);
     }
 
     private PartitionRouter.Target route(int partition) {
