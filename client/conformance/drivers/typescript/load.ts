@@ -55,3 +55,4 @@ process.exit();
 process.exit();
 process.exit();
 process.exit();
+process.exit();
