@@ -50,9 +50,6 @@ function work(): Promise<void> {
   return queue.work(async ({ record }) => report(record), { concurrency: HANDLERS, onLockLost: reportLoss });
 }
 
-await { producer: produce, consumer: consume, worker: work }[role]!();
-process.exit();
-process.exit();
-process.exit();
-process.exit();
+const roles = { producer: produce, consumer: consume, worker: work };
+await roles[role]!();
 process.exit();
