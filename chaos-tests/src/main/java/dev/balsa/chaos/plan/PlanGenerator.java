@@ -146,7 +146,7 @@ public final class PlanGenerator {
         return switch (kind.scope()) {
             case CLIENT -> new Target.Client(pick());
             case ALL_BROKERS, ADDED -> new Target.All();
-            case SINGLE, ONE_DISK, EXCLUSIVE, OPERATOR, SIMULATED, CONTROL -> single();
+            case SINGLE, ONE_DISK, EXCLUSIVE, OPERATOR, SIMULATED, CONTROL, WRITTEN -> single();
             case ANY -> random.nextInt(100) < WIDE_TARGET_PERCENT ? wide() : narrow();
         };
     }
