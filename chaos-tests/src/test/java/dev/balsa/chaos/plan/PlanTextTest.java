@@ -75,7 +75,9 @@ class PlanTextTest {
             "75 at 30ms for 10ms halt(persistent) one(1)",
             "76 at 30ms for 10ms store-short-listings(50) one(1)",
             "77 at 30ms for 10ms store-denied-deletes(100) one(1)",
-            "78 at 30ms for 10ms flood(5000) all");
+            "78 at 30ms for 10ms flood(5000) all",
+            "79 at 30ms for 10ms client-cut one(1)",
+            "80 at 30ms for 10ms forget-connections one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {
