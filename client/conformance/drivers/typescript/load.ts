@@ -50,6 +50,6 @@ function work(): Promise<void> {
   return queue.work(async ({ record }) => report(record), { concurrency: HANDLERS, onLockLost: reportLoss });
 }
 
-const roles = { producer: produce, consumer: consume, worker: work };
+const roles: Record<string, () => Promise<void>> = { producer: produce, consumer: consume, worker: work };
 await roles[role]!();
 process.exit();
