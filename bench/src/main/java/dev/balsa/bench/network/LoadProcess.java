@@ -10,7 +10,7 @@ import java.util.List;
 
 /** A running load program. Thread-safe. */
 public final class LoadProcess implements AutoCloseable {
-    /** What runs, on which host of the lab. A producer ignores the group. */
+    /** The client, role and host of one load process. A producer ignores the group. */
     public record Spec(String client, Role role, int host, String topic, String group) {}
 
     private final Spec spec;

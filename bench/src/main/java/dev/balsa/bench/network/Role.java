@@ -2,7 +2,7 @@ package dev.balsa.bench.network;
 
 import java.util.Locale;
 
-/** What a load program does. */
+/** The client role that a load program runs. */
 public enum Role {
     PRODUCER,
     /** The only member of a group. It commits once a second. */

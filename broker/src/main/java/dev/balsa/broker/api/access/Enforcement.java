@@ -3,7 +3,7 @@ package dev.balsa.broker.api.access;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 
-/** What a broker does with a request that the ACLs do not allow. */
+/** The ACL enforcement mode, which applies to a request that no ACL allows. */
 public enum Enforcement {
     /** Serves it, without consulting the ACLs. */
     OFF,
