@@ -21,12 +21,16 @@ import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
 import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
+import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +41,7 @@ final class QueueCalls implements AutoCloseable {
     /** With shorter locks, a transfer of a second would use up too much of them. */
     private static final long FULL_WINDOW_LOCK_MS = 8_000;
 
+    private static final long LEADER_CHECK_MS = 100;
     private static final long MIN_ACKNOWLEDGE_TIMEOUT_MS = 1_000;
     private static final int MAX_ACKNOWLEDGEMENTS = 10_000;
 
@@ -101,7 +106,7 @@ final class QueueCalls implements AutoCloseable {
                 .build();
         long sentAtMs = ClientClock.SYSTEM.nowMs();
         ReceiveResponse response =
-                call(connection, QueueServiceGrpc.getReceiveMethod(), request, waitMs + requestTimeoutMs);
+                call(connection, QueueServiceGrpc.getReceiveMethod(), request, waitMs, requestTimeoutMs);
         observeLock(response.getLockMs());
         return response.getDeliveriesList().stream()
                 .map(message -> new Received(
@@ -121,7 +126,7 @@ final class QueueCalls implements AutoCloseable {
             String endpoint = route.endpoint();
             AcknowledgeResponse response;
             try {
-                response = call(control.get(endpoint), QueueServiceGrpc.getAcknowledgeMethod(), request, timeoutMs);
+                response = call(control.get(endpoint), QueueServiceGrpc.getAcknowledgeMethod(), request, 0, timeoutMs);
             } catch (BalsaException e) {
                 errors.addAll(Collections.nCopies(acknowledgements.size() - errors.size(), Optional.of(e)));
                 break;
@@ -174,17 +179,19 @@ final class QueueCalls implements AutoCloseable {
         }
     }
 
-    private <Q, R> R call(Connection connection, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+    private <Q, R> R call(Connection connection, MethodDescriptor<Q, R> method, Q request, int waitMs, long timeoutMs) {
         String endpoint = connection.endpoint();
         long sentAtMs = ClientClock.SYSTEM.nowMs();
         try {
-            R response = ClientCalls.blockingUnaryCall(connection.newCall(method, request, timeoutMs), request);
+            R response = await(
+                    ClientCalls.futureUnaryCall(connection.newCall(method, request, waitMs + timeoutMs), request),
+                    connection,
+                    waitMs);
             stalls.onProgress(subject, ClientClock.SYSTEM.nowMs());
             return response;
-        } catch (StatusRuntimeException e) {
-            if (e.getCause() instanceof InterruptedException interrupted) {
-                throw new InterruptedClientException("interrupted while waiting for " + endpoint, interrupted);
-            }
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException("interrupted while waiting for " + endpoint, e);
+        } catch (ExecutionException e) {
             BrokerFailure failure = BrokerFailure.of(e);
             if (failure.isUnavailable()) {
                 network.tryAnotherBrokerAt(endpoint);
@@ -196,6 +203,32 @@ final class QueueCalls implements AutoCloseable {
                 route.avoid(endpoint);
             }
             throw failure.toException(false);
+        }
+    }
+
+    /** Abandons an overdue call once a partition has a new leader, unless locked records may be arriving. */
+    private <R> R await(Future<R> response, Connection connection, int waitMs)
+            throws ExecutionException, InterruptedException {
+        int elections = route.elections();
+        try {
+            for (long pauseMs = waitMs + Connection.OVERDUE_MS; ; pauseMs = LEADER_CHECK_MS) {
+                try {
+                    return response.get(pauseMs, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException overdue) {
+                    if (connection.isReceiving()) {
+                        return response.get();
+                    }
+                    if (route.elections() != elections && response.cancel(true)) {
+                        throw new ExecutionException(Status.UNAVAILABLE
+                                .withDescription(
+                                        "no response from " + connection.endpoint() + ", and a leader has changed")
+                                .asException());
+                    }
+                    route.onOverdue(connection.endpoint());
+                }
+            }
+        } finally {
+            response.cancel(true);
         }
     }
 

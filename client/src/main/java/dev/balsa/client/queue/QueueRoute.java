@@ -3,12 +3,15 @@ package dev.balsa.client.queue;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.net.ClientNetwork;
+import dev.balsa.client.net.Connection;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.proto.v1.BrokerMetadata;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.PartitionMetadata;
+import dev.balsa.proto.v1.TopicMetadata;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -31,10 +34,16 @@ final class QueueRoute {
     private final ClientClock clock;
     private final GetMetadataRequest request;
     private final Map<String, Long> avoidedUntilMs = new HashMap<>();
+    /** The highest known term of each partition's leader. */
+    private final Map<Integer, Long> terms = new HashMap<>();
+
     private final Random random = new Random();
     private String current;
     private long refreshAtMs;
-    private int comparisons;
+    private long lookUpAtMs;
+    private int lookups;
+    private String topicId = "";
+    private int elections;
 
     QueueRoute(BrokerChannels channels, String topic, ClientClock clock) {
         this.network = channels.network();
@@ -68,6 +77,25 @@ final class QueueRoute {
         return endpoint;
     }
 
+    /** Counts the leaders that were seen to replace one of a lower term. */
+    synchronized int elections() {
+        return elections;
+    }
+
+    /** Asks another broker for the leaders, since this one may hold a call for a former leader. */
+    void onOverdue(String endpoint) {
+        List<String> others = others(endpoint);
+        String other;
+        synchronized (this) {
+            if (clock.nowMs() < lookUpAtMs) {
+                return;
+            }
+            lookUpAtMs = clock.nowMs() + Connection.OVERDUE_MS;
+            other = others.isEmpty() ? endpoint : others.get(Math.floorMod(lookups++, others.size()));
+        }
+        describe(other, metadata -> {});
+    }
+
     void avoid(String endpoint) {
         List<String> others = others(endpoint);
         replace(endpoint, others.isEmpty() ? endpoint : others.get(0));
@@ -99,7 +127,7 @@ final class QueueRoute {
         String other;
         synchronized (this) {
             refreshAtMs = Math.min(refreshAtMs, clock.nowMs() + REFRESH_WITHOUT_LEADER_MS);
-            other = others.get(Math.floorMod(comparisons++, others.size()));
+            other = others.get(Math.floorMod(lookups++, others.size()));
         }
         describe(other, metadata -> {
             if (metadata.getTopicsCount() > 0 && Collections.frequency(leaders(metadata), "") < leaderless) {
@@ -112,9 +140,26 @@ final class QueueRoute {
     private void describe(String endpoint, Consumer<GetMetadataResponse> receiver) {
         calls.start(endpoint, MetadataServiceGrpc.getGetMetadataMethod(), request, REFRESH_MS, outcome -> {
             if (outcome instanceof UnaryCalls.Outcome.Success<GetMetadataResponse> response) {
+                response.value().getTopicsList().forEach(this::countElections);
                 receiver.accept(response.value());
             }
         });
+    }
+
+    private synchronized void countElections(TopicMetadata topic) {
+        if (topic.getPartitionsCount() > 0 && !topic.getTopicId().equals(topicId)) {
+            topicId = topic.getTopicId();
+            terms.clear();
+        }
+        for (PartitionMetadata partition : topic.getPartitionsList()) {
+            if (partition.hasLeader()) {
+                long term = partition.getLeader().getLeaderEpoch();
+                if (term > terms.getOrDefault(partition.getPartition(), term)) {
+                    elections++;
+                }
+                terms.merge(partition.getPartition(), term, Math::max);
+            }
+        }
     }
 
     /** Returns the address of each partition's leader, which is empty if there is none. */

@@ -10,6 +10,9 @@ import dev.balsa.proto.v1.AcknowledgeRequest;
 import dev.balsa.proto.v1.AcknowledgeResponse;
 import dev.balsa.proto.v1.AcknowledgeResult;
 import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
@@ -61,6 +64,21 @@ class QueueWorkerTest {
     @Test
     void acknowledgementGetsPastAFrozenBroker() {
         queue.acknowledge(Acknowledgement.accept("r"));
+        assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT), acknowledged);
+    }
+
+    @Test
+    void overdueCallIsAbandonedOnceAnotherBrokerKnowsANewLeader() {
+        try (var patient = new QueueConsumer(
+                Map.of("bootstrap.servers", "frozen:1,healthy:1", "group.id", "workers", "request.timeout.ms", 600_000),
+                "jobs",
+                endpoint -> InProcessChannelBuilder.forName(prefix + endpoint)
+                        .directExecutor()
+                        .build())) {
+            // With the long lock of this record, the call would outlast the test.
+            patient.receive(1, Duration.ZERO);
+            patient.acknowledge(Acknowledgement.accept("r"));
+        }
         assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT), acknowledged);
     }
 
@@ -150,9 +168,23 @@ class QueueWorkerTest {
                 }
             }
         };
+        var metadata = new MetadataServiceGrpc.MetadataServiceImplBase() {
+            @Override
+            public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
+                var response = GetMetadataResponse.newBuilder();
+                response.addTopicsBuilder()
+                        .addPartitionsBuilder()
+                        .getLeaderBuilder()
+                        .setEndpoint(endpoint)
+                        .setLeaderEpoch(endpoint.startsWith("frozen") ? 1 : 2);
+                observer.onNext(response.build());
+                observer.onCompleted();
+            }
+        };
         return InProcessServerBuilder.forName(prefix + endpoint)
                 .directExecutor()
                 .addService(service)
+                .addService(metadata)
                 .build()
                 .start();
     }
