@@ -453,7 +453,7 @@ class AccessControlTest {
         for (String expected : List.of(
                 "'action':'CreateAcl','entry':'ALLOW User:audited from * READ on LITERAL TOPIC open'",
                 "'action':'SetUser','entry':'ScramUser[name=audited,",
-                "{'event':'denied','principal':'User:audited','host':'127.0.0.1','listener':'grpc','operation':'DELETE'",
+                "{'event':'denied','principal':'User:audited','host':'127.0.0.1','listener':'GRPC','operation':'DELETE'",
                 "'principal':'User:audited','host':'127.0.0.1','listener':'http','operation':'DELETE'",
                 "{'event':'login-failed','principal':'User:stranger'")) {
             assertTrue(events.contains(expected), () -> expected + " in " + events);
