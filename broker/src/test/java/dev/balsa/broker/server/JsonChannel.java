@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import java.util.Base64;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.Message;
@@ -58,9 +59,9 @@ final class JsonChannel extends Channel {
         @Override
         public void start(Listener<R> listener, Metadata headers) {
             this.listener = listener;
-            headers.keys()
-                    .forEach(name ->
-                            request.header(name, headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER))));
+            for (String name : headers.keys()) {
+                request.header(name, name.endsWith(Metadata.BINARY_HEADER_SUFFIX) ? Base64.getEncoder().encodeToString(headers.get(Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER))) : headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
+            }
         }
 
         @Override

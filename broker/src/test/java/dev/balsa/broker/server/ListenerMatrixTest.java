@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.ANONYMOUS;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -194,6 +195,7 @@ class ListenerMatrixTest {
         int id = call(port("SASL_SSL", leader), tls(), forging(ADMIN), fetch, open)
                 .response()
                 .getSessionId();
+        assertNotEquals(0, id);
         String next = "no_forward: true session {id: " + id + " epoch: 1}";
         String close = "no_forward: true session {id: " + id + " epoch: -1}";
 

@@ -83,7 +83,7 @@ final class RecordedCall<Q, R> {
 
     /** Waits for the end of the call, and returns its only response. */
     R response() {
-        assertEquals("", end.join());
+        assertEquals("", end.join(), () -> description);
         return responses.getFirst();
     }
 

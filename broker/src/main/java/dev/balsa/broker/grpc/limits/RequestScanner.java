@@ -37,6 +37,7 @@ final class RequestScanner {
             "balsa.v1.CreateTopicRequest.replication_factor",
             "balsa.v1.DeleteRecordsRequest.before_offset",
             "balsa.v1.FetchPartition.offset",
+            "balsa.v1.FetchSession.epoch",
             "balsa.v1.GroupHeartbeatRequest.heartbeat_interval_ms",
             "balsa.v1.GroupHeartbeatRequest.session_timeout_ms",
             "balsa.v1.InitTransactionsRequest.transaction_timeout_ms",
