@@ -58,7 +58,9 @@ public final class Prober implements AutoCloseable {
         ConnectivityState confirmedIn = ConnectivityState.IDLE;
 
         String endpoint = "";
-        boolean isFailing;
+        /** The cause of the latest failure; empty after a response. */
+        String problem = "";
+
         int failures;
         long sentMs;
         long probedByPeerMs;
@@ -167,6 +169,12 @@ public final class Prober implements AutoCloseable {
         peer(nodeId).probedByPeerMs = nowMs;
     }
 
+    /** Returns why the probes of a node fail, or an empty string. */
+    String problem(int nodeId) {
+        Peer peer = peers.get(nodeId);
+        return peer == null ? "" : peer.problem;
+    }
+
     void probeNow(int nodeId) {
         peer(nodeId).dueMs = nowMs;
         peer(nodeId).confirmed = null;
@@ -261,7 +269,7 @@ public final class Prober implements AutoCloseable {
         if (reached.put(id, peer.endpoint) == null) {
             reconnects.merge(id, 1, Integer::sum);
         }
-        peer.isFailing = false;
+        peer.problem = "";
         if (!request.getComplete()) {
             peer.confirmed = request;
             if (brokerRunning && peer.channel != null) {
@@ -284,10 +292,10 @@ public final class Prober implements AutoCloseable {
     }
 
     private void report(int id, Peer peer, String problem) {
-        if (!peer.isFailing) {
+        if (peer.problem.isEmpty()) {
             peer.logDueMs = peer.sentMs + FIRST_LOG_MS;
         }
-        peer.isFailing = true;
+        peer.problem = problem;
         if (!brokerRunning && nowMs >= peer.logDueMs) {
             peer.logDueMs = nowMs + LOG_INTERVAL_MS;
             LOG.warn("Cannot reach node {} at {}: {}", id, peer.endpoint, problem);
