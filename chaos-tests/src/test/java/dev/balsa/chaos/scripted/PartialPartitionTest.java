@@ -135,7 +135,10 @@ class PartialPartitionTest {
         for (ApiMessage request : List.of(allTopics(), findCoordinator())) {
             for (int broker : cluster.running()) {
                 BlockingKafkaConnection connection = cluster.kafka(broker);
-                assertTrue(connection.call(request).isPresent());
+                for (int lookup = 0; lookup < 3; lookup++) {
+                    assertTrue(connection.call(request).isPresent());
+                }
+                cluster.advance(Duration.ofSeconds(1));
                 var _ = connection.call(request);
                 assertEquals(broker != 3, connection.call(request).isPresent());
             }
