@@ -7,6 +7,7 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
+import dev.balsa.broker.cluster.health.Problem;
 import dev.balsa.broker.cluster.health.StopBlockers;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -183,12 +184,13 @@ public final class MembershipApi {
                         ErrorReason.UNKNOWN_BROKER, "the request names an unknown broker; the brokers are " + known);
             }
             List<PartitionId> atRisk = cluster.quorums().atRiskWithout(brokers);
-            if (!atRisk.isEmpty() && checks > 1) {
+            List<Problem> blockers = StopBlockers.of(cluster.problems(), brokers);
+            if (!(atRisk.isEmpty() && blockers.isEmpty()) && checks > 1) {
                 return pause().thenCompose(_ -> checkStop(brokers, checks - 1));
             }
             CheckStopResponse.Builder response = CheckStopResponse.newBuilder();
             atRisk.forEach(partition -> response.addAtRisk(CommonMessages.target(partition)));
-            StopBlockers.of(cluster.problems(), brokers)
+            blockers
                     .forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
             cluster.warnings().forEach(warning -> response.addWarnings(HealthMessages.problem(warning)));
             return CompletableFuture.completedFuture(response.build());

@@ -133,6 +133,13 @@ class AddressHealthTest {
     }
 
     @Test
+    void aBrokerThatIsNotReadyBlocksTheStopOfOthers() {
+        List<Problem> problems = List.of(new Problem(Problem.Severity.ERROR, "BROKER_NOT_READY", 2, ""));
+        assertEquals("E2", summary(StopBlockers.of(problems, Set.of(1))));
+        assertEquals("", summary(StopBlockers.of(problems, Set.of(2))));
+    }
+
+    @Test
     void onlyTheBrokersWithWrongAddressesMayRestart() {
         register(1, "a:9", listener(ListenerProtocol.GRPC, "a:1"));
         register(2, "b:9", listener(ListenerProtocol.GRPC, "localhost:1"));
