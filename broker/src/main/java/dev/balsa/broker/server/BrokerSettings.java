@@ -214,7 +214,7 @@ public final class BrokerSettings {
     }
 
     /** Returns the warnings to log at startup. */
-    List<String> warnings() {
+    public List<String> warnings() {
         return SecurityWarnings.of(this);
     }
 

@@ -82,6 +82,9 @@ class ListenerOptionsTest {
             listener.security.protocol.map=A:TLS | is not a security protocol
             listeners=PLAINTEXT://0.0.0.0:1 | set PLAINTEXT in advertised.listeners
             advertised.listener=0.0.0.0:1 | is a wildcard address
+            advertised.listener=[::0]:1 | is a wildcard address
+            advertised.listener=$(POD_IP):1 | is no host name
+            listeners=PLAINTEXT://a:1 listener.name.plaintext.sasl.enabled.mechanisms=PLAIN | make it SASL_PLAINTEXT
             listeners=PLAINTEXT://0.0.0.0:9092 | listener=127.0.0.1:9092 (the default)
             advertised.listeners=B://b:1 | advertised.listeners names the listener B
             grpc.listener.names=B | grpc.listener.names names the listener B

@@ -78,8 +78,8 @@ final class Dialer {
         throw new StepFailure(
                 Step.PROTOCOL,
                 "the port accepts connections, but speaks neither gRPC nor Kafka's protocol",
-                "correct the port of " + target.option() + "; if it is right, check the proxy in front of "
-                        + target.broker() + ", and its limit of connections");
+                "correct the port of " + target.option() + "; if it is right, check that "
+                        + target.broker() + " is ready and below its limit of connections, and any proxy in front of it");
     }
 
     StepFailure tlsMismatch() {

@@ -46,7 +46,7 @@ final class CheckConfigCommand implements Callable<Integer> {
         // Without a file, the command only lists the options, and required ones may be missing.
         if (configuration.hasFile()) {
             try {
-                BrokerSettings.of(config);
+                BrokerSettings.of(config).warnings().forEach(warning -> terminal.progress("warning: " + warning));
             } catch (ConfigException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE, String.join("; ", e.problems()), "correcting these options in the file");

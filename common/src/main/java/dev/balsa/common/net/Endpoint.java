@@ -44,7 +44,7 @@ public record Endpoint(String host, int port) {
 
     /** Whether the address stands for all interfaces, so that it can be bound but not connected to. */
     public boolean isWildcard() {
-        return host.equals("0.0.0.0") || host.equals("::");
+        return host.matches("[0.:]+");
     }
 
     public Endpoint withPort(int newPort) {
