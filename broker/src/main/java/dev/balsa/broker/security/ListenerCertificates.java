@@ -64,11 +64,13 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
                 .orElseThrow());
     }
 
-    /** Whether the extended key usage allows a server to present the certificate. */
+    /** Whether the key usage and the extended key usage allow a server to present the certificate. */
     public boolean isForServers() {
         try {
             List<String> usages = chain.getFirst().getExtendedKeyUsage();
-            return usages == null || usages.contains(PeerTrust.SERVER_AUTH);
+            // Bit 0 is digitalSignature (RFC 8446, section 4.4.2.2).
+            boolean[] keyUsage = chain.getFirst().getKeyUsage();
+            return (keyUsage == null || keyUsage[0]) && (usages == null || usages.contains(PeerTrust.SERVER_AUTH));
         } catch (CertificateException _) {
             return false;
         }

@@ -86,6 +86,9 @@ public record AddressHealth(MetadataSource metadata, Map<String, Endpoint> bound
         if (address.isWildcard()) {
             return Optional.of(problem(address, true, "which is a wildcard address"));
         }
+        if (address.isMulticast()) {
+            return Optional.of(problem(address, true, "which is a multicast address"));
+        }
         if (address.isLoopback() && !others.stream().allMatch(AdvertisedAddress::isLoopback)) {
             return Optional.of(problem(
                     address,

@@ -63,6 +63,10 @@ record AdvertisedAddress(int brokerId, String listener, Endpoint endpoint, Strin
                 .isPresent();
     }
 
+    boolean isMulticast() {
+        return HostNames.literal(endpoint.host()).filter(InetAddress::isMulticastAddress).isPresent();
+    }
+
     boolean isOnOwnHost() {
         return machineOf(endpoint).equals(machine);
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import org.bouncycastle.asn1.x509.KeyUsage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -41,6 +42,7 @@ class CertificateHealthTest {
     private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
 
     private final Map<String, KeyPair> keys = new HashMap<>();
+    private int keyUsage = KeyUsage.digitalSignature;
 
     private X509Certificate issue(String name, String issuer, int fromDay, int untilDay, GeneralName... hosts)
             throws Exception {
@@ -53,6 +55,7 @@ class CertificateHealthTest {
                 Date.from(NOW.plus(Duration.ofDays(untilDay))),
                 new X500Name("CN=" + name),
                 keys.computeIfAbsent(name, _ -> generator.generateKeyPair()).getPublic());
+        builder.addExtension(Extension.keyUsage, true, new KeyUsage(keyUsage));
         if (hosts.length > 0) {
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
         }
@@ -98,6 +101,12 @@ class CertificateHealthTest {
         assertEquals(
                 expected, check("host:1", path.subList(0, 2), List.of(path.get(2), issue("next", "next", -9, 999))));
         assertEquals(expected, check("host:1", path, List.of()));
+    }
+
+    @Test
+    void keyMustBeAllowedToSign() throws Exception {
+        keyUsage = KeyUsage.keyAgreement;
+        assertEquals("ERROR CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "ca", -9, 99)), List.of()));
     }
 
     @Test
