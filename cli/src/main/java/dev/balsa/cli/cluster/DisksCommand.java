@@ -26,7 +26,7 @@ final class DisksCommand extends AdminCommand {
         BalsaAdmin admin = admin();
         for (BrokerDescription broker : admin.describeCluster().brokers()) {
             if (broker.alive()) {
-                admin.listDataDirectories(broker.endpoint())
+                admin.listDataDirectories(broker.id())
                         .forEach(directory -> disks.add(new Disk(broker.id(), directory)));
             }
         }

@@ -157,6 +157,9 @@ final class AddressCheck {
     }
 
     private ListenerView askGrpc(Dialer dialer) throws StepFailure {
+        if (client.reliesOnScram()) {
+            throw new StepFailure(Step.LOGIN, "gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password unencrypted", "use a SASL_SSL listener, or accept that with -X sasl.mechanism=PLAIN");
+        }
         ManagedChannel channel = GrpcChannels.builder(target.address(), client.security())
                 .maxInboundMessageSize(MAX_METADATA_BYTES)
                 .disableRetry()
@@ -219,7 +222,7 @@ final class AddressCheck {
                 cause,
                 target.securityRemedy(
                         "pass valid credentials with --user, --token-file or --cert, of a kind that the broker's"
-                                + " authentication.methods and sasl.enabled.mechanisms allow",
+                                + " authentication.methods allow, and the listener's -X security.protocol and -X sasl.mechanism",
                         "authentication.methods, sasl.enabled.mechanisms, ssl.ca.location and jwt.*"));
     }
 }

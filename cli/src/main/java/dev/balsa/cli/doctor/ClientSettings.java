@@ -1,5 +1,6 @@
 package dev.balsa.cli.doctor;
 
+import java.util.HashMap;
 import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.common.net.ChannelSecurity;
@@ -21,12 +22,24 @@ record ClientSettings(
     static final String SINGLE_ADDRESS = "single.address";
 
     static ClientSettings of(Map<String, String> options, int timeoutMs) {
+        // The plural is librdkafka's name of the option.
+        String mechanism = options.getOrDefault(SecurityOptions.MECHANISM, options.getOrDefault("sasl.mechanisms", "")).toUpperCase(Locale.ROOT);
+        Map<String, String> credentials = new HashMap<>(options);
+        if (mechanism.startsWith("SCRAM")) {
+            // Whether SCRAM is possible depends on the protocol of the listener, which is not known yet.
+            credentials.remove(SecurityOptions.MECHANISM);
+        }
         return new ClientSettings(
-                ClientSecurity.of(options),
+                ClientSecurity.of(credentials),
                 ClientSecurity.jdkContext(options),
-                options.getOrDefault(SecurityOptions.MECHANISM, "").toUpperCase(Locale.ROOT),
+                mechanism,
                 Boolean.parseBoolean(options.get(SINGLE_ADDRESS)),
                 timeoutMs);
+    }
+
+    /** Whether only SCRAM keeps the password off the network. */
+    boolean reliesOnScram() {
+        return saslMechanism.startsWith("SCRAM") && security.authorization() != null && !security.isEncrypted();
     }
 
     /** Unless it is told to, the check sends no readable password to a Kafka listener. */

@@ -126,7 +126,7 @@ final class Dialer {
         if (!(error.getCause() instanceof CertificateException rejected)) {
             return rejectedClient(cause);
         }
-        String file = "the certificate in ssl.certificate.location on " + target.broker();
+        String file = "the certificate in ssl.certificate.location on " + target.broker() + " (or in the listener's override)";
         String remedy;
         if (HandshakeErrors.isForAnotherHost(rejected)) {
             remedy = "add " + endpoint.host() + " to " + file + ", or set " + target.option()

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DoctorTest {
 
     private static final List<String> OPEN =
-            List.of("open", "name", "port", "broker", "cluster", "listener", "protocol", "missing", "mixed");
+            List.of("open", "name", "port", "broker", "cluster", "listener", "protocol", "missing", "mixed", "scram");
     private static final List<String> SECURE = List.of("sasl", "mutual", "host", "foreign", "soon");
     private static final List<String> MISTAKES =
             Stream.concat(OPEN.stream(), SECURE.stream()).toList();
@@ -94,7 +94,7 @@ class DoctorTest {
                 if (protocol.equals("g")) {
                     append.accept("grpc.listener.names", name);
                 }
-                String security = "PLAINTEXT";
+                String security = mistake.equals("scram") ? "SASL_PLAINTEXT" : "PLAINTEXT";
                 if (SECURE.contains(mistake) || (id == 2 && mistake.equals("mixed"))) {
                     security = mistake.equals("sasl") ? "SASL_SSL" : "SSL";
                     secure(id, name, mistake, options);
@@ -162,6 +162,18 @@ class DoctorTest {
                         address(1, "k", "sasl"),
                         "doctor --ca ~/ca/ca.pem --user admin --password-file ~/right -X sasl.mechanism=SCRAM-SHA-256")
                 .expect(10, "offers .PLAIN, SCRAM-SHA-512.");
+    }
+
+    @Test
+    void scramWithoutTlsLogsInOnlyToAKafkaListener() {
+        String command = "doctor --user admin --password-file ~/right -X security.protocol=SASL_PLAINTEXT" + " -X sasl.mechanism=SCRAM-SHA-512";
+        site.balsa(address(1, "k", "scram"), command).expect(0, "ok +broker 2");
+        site.balsa(address(1, "g", "scram"), command).expect(10, "gRPC has no SCRAM");
+    }
+
+    @Test
+    void disksOfABrokerWithoutTheListenerAreListed() {
+        site.balsa(address(1, "g", "missing"), "cluster disks -o json").expect(0, "\"broker\":2");
     }
 
     @Test

@@ -357,20 +357,10 @@ public final class BalsaAdmin implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * Lists one broker's data directories, starting with the one that holds the metadata log.
-     *
-     * @param endpoint the broker's host:port
-     */
-    public List<DataDirectoryDescription> listDataDirectories(String endpoint) {
-        return calls
-                .callBroker(
-                        endpoint,
-                        ClusterServiceGrpc.getListDataDirectoriesMethod(),
-                        ListDataDirectoriesRequest.getDefaultInstance(),
-                        id -> ListDataDirectoriesRequest.newBuilder()
-                                .setBrokerId(id)
-                                .build())
+    /** Lists one broker's data directories, starting with the one that holds the metadata log. */
+    public List<DataDirectoryDescription> listDataDirectories(int brokerId) {
+        var request = ListDataDirectoriesRequest.newBuilder().setBrokerId(brokerId).build();
+        return calls.call(ClusterServiceGrpc.getListDataDirectoriesMethod(), request)
                 .getDirectoriesList()
                 .stream()
                 .map(ResponseMapper::directory)
