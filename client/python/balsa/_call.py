@@ -43,7 +43,7 @@ class Call(Generic[Response]):
         self.timeout = 0.0
         self.transferred_before = 0
         self.release: Callable[[], object] | None = None
-        # Set by the cluster: whose leaders the call depends on, and the first term of its coordinator that it has seen.
+        # Set by the cluster: whose leaders the call depends on, and the known term of its coordinator.
         self.partitions: Collection[TopicPartition] = ()
         self.coordinator_term: int | None = None
         self.repeatable = True

@@ -58,6 +58,8 @@ class Cluster:
         self.progress = ProgressLog()
         # The latest search for a coordinator, by the type of its response. A client mostly uses one of each kind.
         self._searches: dict[type, Call[Any]] = {}
+        # The name and the coordinator's term of the latest subject of each kind.
+        self._terms: dict[str, tuple[str, int]] = {}
         # The partitions for which the latest metadata named no leader.
         self.leaderless: set[TopicPartition] = set()
         self._transport = Transport(security, client_id)
@@ -209,6 +211,8 @@ class Cluster:
         endpoint = self.via(endpoint or self._coordinator(request))
         call = self._transport.start(endpoint, request, response, timeout, on_done)
         call.partitions = partitions
+        if (subject := subject_of(request)) and (known := self._terms.get(subject[0])) and known[0] == subject[1]:
+            call.coordinator_term = known[1]
         return call
 
     def finish(self, call: Call[Response]) -> Response:
@@ -222,6 +226,8 @@ class Cluster:
                 self.avoid(call.endpoint, error)
                 if subject:
                     self._searches.clear()
+                    if call.coordinator_term is not None:
+                        self._terms[subject[0]] = subject[1], call.coordinator_term
             raise
         self.progress.succeeded(subjects)
         return response
@@ -270,7 +276,7 @@ class Cluster:
 
     def _coordinator(self, request: Any) -> str:
         """Returns the address of a request's coordinator. Until that is found, it is empty, and any broker forwards."""
-        if self.single_address or not (wanted := coordinator_search(subject_of(request))):
+        if self.single_address or not (subject := subject_of(request)) or not (wanted := coordinator_search(subject)):
             return ""
         query, response = wanted
         search = self._searches.get(response)
@@ -278,10 +284,14 @@ class Cluster:
             search = None
         if not search or expired(search.started + _COORDINATOR_MAX_AGE):
             self._searches[response] = self._transport.start(self.via(""), query, response, REQUEST_TIMEOUT, None)
+        if not search or not search.done():
+            return ""
         try:
-            return str(search.result().coordinator.endpoint) if search and search.done() else ""
+            coordinator = search.result().coordinator
         except AttemptError:
             return ""
+        self._terms[subject[0]] = subject[1], coordinator.leader_epoch
+        return str(coordinator.endpoint)
 
     def _retry(
         self,

@@ -189,8 +189,9 @@ class Monitor:
             if call.done() or now < search.started + (1 if search.done() else 2) * OVERDUE_AFTER:
                 return
             search.cancel()
-        # The broker that holds the call shows which term it relies on, and the others whether there is a later one.
-        endpoint = self._cluster.after(search.endpoint, doubted) if search else call.endpoint
+        # If the term is unknown, the broker that holds the call shows which one it relies on.
+        asks_holder = not search and call.coordinator_term is None
+        endpoint = call.endpoint if asks_holder else self._cluster.after((search or call).endpoint, doubted)
         self._searches[call] = self._transport.start(endpoint, request, response, REQUEST_TIMEOUT, self._wake.set)
 
 
@@ -204,4 +205,5 @@ def _compare_coordinator(call: Call[Any], search: Call[Any]) -> None:
     if call.coordinator_term is None:
         call.coordinator_term = coordinator.leader_epoch
     elif coordinator.leader_epoch > call.coordinator_term and coordinator.endpoint:
+        call.coordinator_term = coordinator.leader_epoch
         call.abandon("the coordinator has moved", leader=coordinator.endpoint)

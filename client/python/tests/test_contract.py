@@ -189,6 +189,16 @@ class RoutingTest(Simulation):
         self.run_for(2)
         self.assertTrue(call.done())
 
+    def test_leaves_a_silent_coordinator_as_soon_as_it_has_a_successor(self):
+        self.connect()
+        self.commit()
+        self.run_for(1)
+        self.silent.add(A)
+        self.leaders = [(C, 2)]
+        call = self.commit()
+        self.run_for(1)
+        self.assertTrue(call.done())
+
     def test_receive_gets_time_to_arrive_after_a_leader_has_moved(self):
         self.connect()
         request = ReceiveRequest(max_bytes=128 << 10)
