@@ -15,6 +15,8 @@
   <logger name="io.grpc" level="WARN"/>
   <logger name="io.grpc.netty" level="ERROR"/>
   <logger name="io.grpc.netty.shaded" level="ERROR"/>
+  <!-- Suppresses a stack trace for every failed DNS lookup, which the failed call reports. -->
+  <logger name="io.grpc.internal.ManagedChannelImpl" level="ERROR"/>
 
   <logger name="org.eclipse.jetty" level="WARN"/>
   <!-- Their debug output has the session tokens of requests to S3. -->

@@ -1,5 +1,6 @@
 package dev.balsa.common.net;
 
+import io.grpc.ChannelCredentials;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -24,9 +25,7 @@ public final class GrpcChannels {
     /** Returns a channel builder. The caller adds its own limits, timeouts and threading. */
     public static NettyChannelBuilder builder(Endpoint endpoint, ChannelSecurity security) {
         SslContext tls = security.tls();
-        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
-                endpoint.host(),
-                endpoint.port(),
+        NettyChannelBuilder builder = forEndpoint(endpoint,
                 tls == null ? InsecureChannelCredentials.create() : NettySslContextChannelCredentials.create(tls));
         Supplier<String> authorization = security.authorization();
         return authorization == null ? builder : builder.intercept(new Authorization(authorization));
@@ -40,6 +39,15 @@ public final class GrpcChannels {
     /** Returns a builder for a plaintext channel to {@code host:port}. */
     public static NettyChannelBuilder builder(String endpoint) {
         return builder(endpoint, ChannelSecurity.PLAINTEXT);
+    }
+
+    @SuppressWarnings("deprecation") // The replacement of nameResolverFactory does not let the caller choose Netty.
+    private static NettyChannelBuilder forEndpoint(Endpoint endpoint, ChannelCredentials credentials) {
+        try {
+            return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials);
+        } catch (IllegalArgumentException invalidInUri) {
+            return NettyChannelBuilder.forTarget("dns:///broker", credentials).nameResolverFactory(LenientNameResolver.factory(endpoint));
+        }
     }
 
     private record Authorization(Supplier<String> value) implements ClientInterceptor {

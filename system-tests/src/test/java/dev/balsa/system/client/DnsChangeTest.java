@@ -75,16 +75,18 @@ class DnsChangeTest {
     }
 
     private void publish(String second, String third) throws IOException {
-        Files.writeString(directory.resolve("hosts"), "127.0.0.1 node1\n" + second + " node2\n" + third + " node3\n");
+        Files.writeString(directory.resolve("hosts"), "127.0.0.1 node1\n" + second + " node2\n" + third + " node_3\n");
     }
 
     private void start(int id, int port) throws IOException {
+        // A name with an underscore, as containers have, takes another resolver.
+        String host = id == 3 ? "node_3" : "node" + id;
         List<String> options = new ArrayList<>(Settings.SMALL_JOURNAL);
         options.addAll(List.of(
                 "node.id=" + id,
                 "log.dir=" + directory.resolve("data" + id),
-                "listener=node" + id + ":" + port,
-                "peer.listener=node" + id + ":" + (port + 1),
+                "listener=" + host + ":" + port,
+                "peer.listener=" + host + ":" + (port + 1),
                 "controller.quorum.voters=1@node1:" + (port + 1)));
         Path config = Files.write(directory.resolve(id + ".properties"), options);
         List<String> command = ProcessCluster.launcher();
