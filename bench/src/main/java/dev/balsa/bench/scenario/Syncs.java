@@ -45,8 +45,7 @@ public final class Syncs extends ClusterScenario {
 
     private static double syncs(BalsaCluster cluster) {
         return IntStream.rangeClosed(1, Cluster.BROKERS)
-                .mapToObj(broker ->
-                        cluster.admin().listDataDirectories(broker))
+                .mapToObj(broker -> cluster.admin().listDataDirectories(broker))
                 .flatMap(List::stream)
                 .mapToDouble(DataDirectoryDescription::syncs)
                 .sum();

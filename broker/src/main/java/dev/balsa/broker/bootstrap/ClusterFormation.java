@@ -142,7 +142,8 @@ public final class ClusterFormation implements Discovery {
         voters.forEach((id, endpoint) -> {
             if (!responses.containsKey(id)) {
                 String problem = prober.problem(id);
-                reasons.add("no response from controller " + id + " at " + endpoint + (problem.isEmpty() ? "" : " (" + problem + ")"));
+                reasons.add("no response from controller " + id + " at " + endpoint
+                        + (problem.isEmpty() ? "" : " (" + problem + ")"));
             }
         });
         return "The data directory is empty; waiting for a member of an existing cluster, or for all controllers to create one: "

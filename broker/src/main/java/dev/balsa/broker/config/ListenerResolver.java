@@ -109,7 +109,8 @@ final class ListenerResolver {
             problems.add(origin + (advertised.containsKey(name) ? " is advertised as " + told + ", which" : "")
                     + " is a wildcard address; set " + advertisedOption + " to an address that other hosts can reach");
         } else if (!told.host().matches("[\\w.:%-]+")) {
-            problems.add("the listener " + name + " is advertised as " + told + ", which is no host name; set " + advertisedOption + " without a placeholder or pattern");
+            problems.add("the listener " + name + " is advertised as " + told + ", which is no host name; set "
+                    + advertisedOption + " without a placeholder or pattern");
         }
         BrokerConfig options = config.forListener(name);
         listeners.add(new ListenerConfig(

@@ -109,7 +109,9 @@ record ListenerSecurityResolver(
         } else if (hasLogins && !protocol.usesSasl()) {
             problems.add(listener + ", but " + methods + " names password or jwt; make it SASL_" + protocol
                     + " in listener.security.protocol.map");
-        } else if (!protocol.usesSasl() && config.isSetFor(name, TlsKeys.SASL_MECHANISMS) && !config.get(TlsKeys.SASL_MECHANISMS).isEmpty()) {
+        } else if (!protocol.usesSasl()
+                && config.isSetFor(name, TlsKeys.SASL_MECHANISMS)
+                && !config.get(TlsKeys.SASL_MECHANISMS).isEmpty()) {
             problems.add(listener + ", but " + option(TlsKeys.SASL_MECHANISMS) + " is set; make it SASL_" + protocol
                     + " in listener.security.protocol.map");
         } else if (protocol.usesSasl() && settings.saslMechanisms().isEmpty()) {

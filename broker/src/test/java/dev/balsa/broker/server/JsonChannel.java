@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import java.util.Base64;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.Message;
@@ -18,6 +17,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.Base64;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -60,7 +60,13 @@ final class JsonChannel extends Channel {
         public void start(Listener<R> listener, Metadata headers) {
             this.listener = listener;
             for (String name : headers.keys()) {
-                request.header(name, name.endsWith(Metadata.BINARY_HEADER_SUFFIX) ? Base64.getEncoder().encodeToString(headers.get(Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER))) : headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
+                request.header(
+                        name,
+                        name.endsWith(Metadata.BINARY_HEADER_SUFFIX)
+                                ? Base64.getEncoder()
+                                        .encodeToString(
+                                                headers.get(Metadata.Key.of(name, Metadata.BINARY_BYTE_MARSHALLER)))
+                                : headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)));
             }
         }
 

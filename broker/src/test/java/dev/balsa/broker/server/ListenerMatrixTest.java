@@ -1,11 +1,11 @@
 package dev.balsa.broker.server;
 
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static dev.balsa.broker.server.AuthorizedCluster.ADMIN;
 import static dev.balsa.broker.server.AuthorizedCluster.ANONYMOUS;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.config.PortBlock;

@@ -158,7 +158,10 @@ final class AddressCheck {
 
     private ListenerView askGrpc(Dialer dialer) throws StepFailure {
         if (client.reliesOnScram()) {
-            throw new StepFailure(Step.LOGIN, "gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password unencrypted", "use a SASL_SSL listener, or accept that with -X sasl.mechanism=PLAIN");
+            throw new StepFailure(
+                    Step.LOGIN,
+                    "gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password unencrypted",
+                    "use a SASL_SSL listener, or accept that with -X sasl.mechanism=PLAIN");
         }
         ManagedChannel channel = GrpcChannels.builder(target.address(), client.security())
                 .maxInboundMessageSize(MAX_METADATA_BYTES)

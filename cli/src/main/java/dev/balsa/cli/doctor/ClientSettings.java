@@ -1,9 +1,9 @@
 package dev.balsa.cli.doctor;
 
-import java.util.HashMap;
 import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.common.net.ChannelSecurity;
+import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
@@ -23,7 +23,8 @@ record ClientSettings(
 
     static ClientSettings of(Map<String, String> options, int timeoutMs) {
         // The plural is librdkafka's name of the option.
-        String mechanism = options.getOrDefault(SecurityOptions.MECHANISM, options.getOrDefault("sasl.mechanisms", "")).toUpperCase(Locale.ROOT);
+        String mechanism = options.getOrDefault(SecurityOptions.MECHANISM, options.getOrDefault("sasl.mechanisms", ""))
+                .toUpperCase(Locale.ROOT);
         Map<String, String> credentials = new HashMap<>(options);
         if (mechanism.startsWith("SCRAM")) {
             // Whether SCRAM is possible depends on the protocol of the listener, which is not known yet.

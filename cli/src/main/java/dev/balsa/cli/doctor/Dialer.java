@@ -78,8 +78,8 @@ final class Dialer {
         throw new StepFailure(
                 Step.PROTOCOL,
                 "the port accepts connections, but speaks neither gRPC nor Kafka's protocol",
-                "correct the port of " + target.option() + "; if it is right, check that "
-                        + target.broker() + " is ready and below its limit of connections, and any proxy in front of it");
+                "correct the port of " + target.option() + "; if it is right, check that " + target.broker()
+                        + " is ready and below its limit of connections, and any proxy in front of it");
     }
 
     StepFailure tlsMismatch() {
@@ -126,7 +126,8 @@ final class Dialer {
         if (!(error.getCause() instanceof CertificateException rejected)) {
             return rejectedClient(cause);
         }
-        String file = "the certificate in ssl.certificate.location on " + target.broker() + " (or in the listener's override)";
+        String file = "the certificate in ssl.certificate.location on " + target.broker()
+                + " (or in the listener's override)";
         String remedy;
         if (HandshakeErrors.isForAnotherHost(rejected)) {
             remedy = "add " + endpoint.host() + " to " + file + ", or set " + target.option()

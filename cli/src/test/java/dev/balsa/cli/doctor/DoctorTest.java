@@ -166,7 +166,8 @@ class DoctorTest {
 
     @Test
     void scramWithoutTlsLogsInOnlyToAKafkaListener() {
-        String command = "doctor --user admin --password-file ~/right -X security.protocol=SASL_PLAINTEXT" + " -X sasl.mechanism=SCRAM-SHA-512";
+        String command = "doctor --user admin --password-file ~/right -X security.protocol=SASL_PLAINTEXT"
+                + " -X sasl.mechanism=SCRAM-SHA-512";
         site.balsa(address(1, "k", "scram"), command).expect(0, "ok +broker 2");
         site.balsa(address(1, "g", "scram"), command).expect(10, "gRPC has no SCRAM");
     }

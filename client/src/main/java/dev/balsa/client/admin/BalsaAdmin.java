@@ -359,10 +359,9 @@ public final class BalsaAdmin implements AutoCloseable {
 
     /** Lists one broker's data directories, starting with the one that holds the metadata log. */
     public List<DataDirectoryDescription> listDataDirectories(int brokerId) {
-        var request = ListDataDirectoriesRequest.newBuilder().setBrokerId(brokerId).build();
-        return calls.call(ClusterServiceGrpc.getListDataDirectoriesMethod(), request)
-                .getDirectoriesList()
-                .stream()
+        var request =
+                ListDataDirectoriesRequest.newBuilder().setBrokerId(brokerId).build();
+        return calls.call(ClusterServiceGrpc.getListDataDirectoriesMethod(), request).getDirectoriesList().stream()
                 .map(ResponseMapper::directory)
                 .toList();
     }

@@ -1,8 +1,8 @@
 package dev.balsa.common.net;
 
-import io.grpc.ChannelCredentials;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
@@ -25,7 +25,8 @@ public final class GrpcChannels {
     /** Returns a channel builder. The caller adds its own limits, timeouts and threading. */
     public static NettyChannelBuilder builder(Endpoint endpoint, ChannelSecurity security) {
         SslContext tls = security.tls();
-        NettyChannelBuilder builder = forEndpoint(endpoint,
+        NettyChannelBuilder builder = forEndpoint(
+                endpoint,
                 tls == null ? InsecureChannelCredentials.create() : NettySslContextChannelCredentials.create(tls));
         Supplier<String> authorization = security.authorization();
         return authorization == null ? builder : builder.intercept(new Authorization(authorization));
@@ -46,7 +47,8 @@ public final class GrpcChannels {
         try {
             return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port(), credentials);
         } catch (IllegalArgumentException invalidInUri) {
-            return NettyChannelBuilder.forTarget("dns:///broker", credentials).nameResolverFactory(LenientNameResolver.factory(endpoint));
+            return NettyChannelBuilder.forTarget("dns:///broker", credentials)
+                    .nameResolverFactory(LenientNameResolver.factory(endpoint));
         }
     }
 

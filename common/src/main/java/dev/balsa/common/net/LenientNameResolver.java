@@ -62,7 +62,8 @@ final class LenientNameResolver extends NameResolver {
         }
         isResolving = true;
         Objects.requireNonNull(args.getOffloadExecutor()).execute(() -> {
-            var result = ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
+            var result =
+                    ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
             args.getSynchronizationContext().execute(() -> {
                 isResolving = false;
                 if (listener != null) {
@@ -78,7 +79,9 @@ final class LenientNameResolver extends NameResolver {
                     .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, endpoint.port())))
                     .toList());
         } catch (UnknownHostException e) {
-            return StatusOr.fromStatus(Status.UNAVAILABLE.withDescription("cannot resolve " + endpoint.host()).withCause(e));
+            return StatusOr.fromStatus(Status.UNAVAILABLE
+                    .withDescription("cannot resolve " + endpoint.host())
+                    .withCause(e));
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.protocol;
 
-import java.util.concurrent.TimeUnit;
 import dev.balsa.broker.api.admin.MetadataApi;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -29,7 +29,12 @@ public final class DoubtfulLookups {
     public static void onResponse(KafkaRequest request, ApiKeys key, IntStream brokerIds) {
         MetadataApi metadata = request.api().metadata();
         if (metadata.isCutOff() && !brokerIds.allMatch(metadata::isConnected)) {
-            request.connection().ifPresent(connection -> connection.loop().execute(() -> connection.state(DoubtfulLookups.class, DoubtfulLookups::new).onLookup(connection, key)));
+            request.connection()
+                    .ifPresent(connection -> connection
+                            .loop()
+                            .execute(() -> connection
+                                    .state(DoubtfulLookups.class, DoubtfulLookups::new)
+                                    .onLookup(connection, key)));
         }
     }
 

@@ -190,8 +190,7 @@ public final class MembershipApi {
             }
             CheckStopResponse.Builder response = CheckStopResponse.newBuilder();
             atRisk.forEach(partition -> response.addAtRisk(CommonMessages.target(partition)));
-            blockers
-                    .forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
+            blockers.forEach(problem -> response.addBlockers(HealthMessages.problem(problem)));
             cluster.warnings().forEach(warning -> response.addWarnings(HealthMessages.problem(warning)));
             return CompletableFuture.completedFuture(response.build());
         });

@@ -64,7 +64,9 @@ record AdvertisedAddress(int brokerId, String listener, Endpoint endpoint, Strin
     }
 
     boolean isMulticast() {
-        return HostNames.literal(endpoint.host()).filter(InetAddress::isMulticastAddress).isPresent();
+        return HostNames.literal(endpoint.host())
+                .filter(InetAddress::isMulticastAddress)
+                .isPresent();
     }
 
     boolean isOnOwnHost() {

@@ -84,7 +84,8 @@ public record CertificateHealth(
             problems.add(Problem.error(
                     INVALID,
                     brokerId,
-                    name(own) + " lacks the extended key usage serverAuth or the key usage digitalSignature," + " so new connections fail" + REPLACE));
+                    name(own) + " lacks the extended key usage serverAuth or the key usage digitalSignature,"
+                            + " so new connections fail" + REPLACE));
         }
         Stream.ofNullable(metadata.image().broker(brokerId))
                 .flatMap(AdvertisedAddress::of)

@@ -8,7 +8,8 @@ import java.util.stream.Collectors;
 public final class StopBlockers {
 
     /** The problem's broker could not serve the clients of a stopped one, and may need a restart itself. */
-    private static final Set<String> NEED_RESTART = Set.of(AddressHealth.UNUSABLE, PeerTrustHealth.NAME_REJECTED, "BROKER_NOT_READY");
+    private static final Set<String> NEED_RESTART =
+            Set.of(AddressHealth.UNUSABLE, PeerTrustHealth.NAME_REJECTED, "BROKER_NOT_READY");
 
     /** Any stop makes clients and brokers open connections, which these would break. New files end them. */
     private static final Set<String> BREAK_CONNECTIONS =

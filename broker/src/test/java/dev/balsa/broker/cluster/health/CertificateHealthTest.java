@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.health;
 
-import org.bouncycastle.asn1.x509.KeyUsage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -30,6 +29,7 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
