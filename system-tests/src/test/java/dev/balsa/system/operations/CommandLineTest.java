@@ -229,6 +229,7 @@ class CommandLineTest {
         all("chaos fault inject 1 delay-syncs --ms 1 --for 1m", "chaos fault list", "chaos fault heal");
         all(
                 "cluster status",
+                "cluster clients",
                 "cluster disks",
                 "cluster limits",
                 "cluster elections",
