@@ -10,11 +10,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
@@ -34,6 +39,8 @@ import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitio
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -142,6 +149,31 @@ class TransactionTest {
             List<Long> producerIds = LongStream.range(id, id + 60_000).boxed().toList();
             var filter = new ListTransactionsOptions().filterProducerIds(producerIds);
             assertTrue(listed(filter).contains("crowded"));
+        }
+    }
+
+    /** Together, the requests name more ids than the broker's pool can queue tasks. */
+    @Test
+    void descriptionsOfManyIdsDoNotOverloadTheBroker() throws Exception {
+        var request = new DescribeTransactionsRequestData()
+                .setTransactionalIds(
+                        IntStream.range(0, 20_000).mapToObj(i -> "absent-" + i).toList());
+        Callable<Set<Errors>> describe = () -> {
+            try (var client = new RawClient(cluster.kafkaPort(1))) {
+                return client.call(request, 0, DescribeTransactionsResponseData.class).transactionStates().stream()
+                        .map(state -> Errors.forCode(state.errorCode()))
+                        .collect(Collectors.toSet());
+            }
+        };
+        try (var client = new RawClient(cluster.kafkaPort(1))) {
+            init(client, "present", null);
+        }
+        // A listing succeeds once every coordinator has loaded.
+        listed(new ListTransactionsOptions());
+        try (var callers = Executors.newCachedThreadPool()) {
+            for (var errors : callers.invokeAll(Collections.nCopies(4, describe))) {
+                assertEquals(Set.of(Errors.TRANSACTIONAL_ID_NOT_FOUND), errors.get());
+            }
         }
     }
 

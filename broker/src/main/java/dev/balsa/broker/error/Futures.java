@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +76,12 @@ public final class Futures {
         }
         if (cause instanceof CancellationException) {
             return Failure.of(ErrorReason.COMMIT_TIMEOUT, "the request was cancelled; its outcome is unknown");
+        }
+        if (cause instanceof RejectedExecutionException) {
+            // Not THROTTLED, because an earlier stage of the request may have written.
+            return Failure.of(
+                    ErrorReason.COMMIT_TIMEOUT,
+                    "the broker has too many requests in progress, or is stopping; the outcome is unknown, so retry");
         }
         LOG.error("Unexpected error while handling a request", cause);
         return Failure.of(

@@ -5,18 +5,21 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionDescription;
 import dev.balsa.proto.v1.TransactionState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
@@ -27,6 +30,9 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Lists and describes transactional ids for admin clients (KIP-664). */
 public final class TransactionListings {
+    /** Each read ends on the pool that serves all calls, whose queue one request must not fill. */
+    private static final int MAX_IN_FLIGHT = 100;
+
     private static final Map<TransactionState, String> NAMES = Map.of(
             TransactionState.TRANSACTION_STATE_EMPTY, "Empty",
             TransactionState.TRANSACTION_STATE_ONGOING, "Ongoing",
@@ -71,11 +77,9 @@ public final class TransactionListings {
 
     private static CompletableFuture<DescribeTransactionsResponseData> describe(
             KafkaRequest request, DescribeTransactionsRequestData body) {
-        return Futures.all(body.transactionalIds().stream()
-                        .distinct()
-                        .map(name -> describe(request, name))
-                        .toList())
-                .thenApply(new DescribeTransactionsResponseData()::setTransactionStates);
+        List<Supplier<CompletableFuture<DescribeTransactionsResponseData.TransactionState>>> reads = new ArrayList<>();
+        body.transactionalIds().stream().distinct().forEach(name -> reads.add(() -> describe(request, name)));
+        return Chunks.run(reads, MAX_IN_FLIGHT).thenApply(new DescribeTransactionsResponseData()::setTransactionStates);
     }
 
     private static CompletableFuture<DescribeTransactionsResponseData.TransactionState> describe(
