@@ -9,8 +9,8 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.ConnectionKeys;
 import dev.balsa.broker.config.ListenerKeys;
-import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.Balsa;
 import java.io.IOException;
@@ -85,11 +85,11 @@ class ImportConfigTest {
         BrokerConfig config = imported(STANDALONE + """
             listeners=PLAINTEXT://:9092,HOST://localhost:29092,CONTROLLER://:9093
             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT
-            listener.name.host.sasl.enabled.mechanisms=PLAIN
+            listener.name.host.connections.max.idle.ms=5000
             listener.name.controller.sasl.enabled.mechanisms=PLAIN
             """, 0).read();
         assertEquals("PLAINTEXT://:9092,HOST://localhost:29092", config.text(ListenerKeys.LISTENERS));
-        assertEquals(List.of("PLAIN"), config.forListener("HOST").get(TlsKeys.SASL_MECHANISMS));
+        assertEquals("5000", config.forListener("HOST").text(ConnectionKeys.MAX_IDLE_MS));
     }
 
     @Test
