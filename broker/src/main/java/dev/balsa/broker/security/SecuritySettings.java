@@ -6,7 +6,9 @@ import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.common.config.ConfigKey;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,6 +58,33 @@ public record SecuritySettings(
 
     public CertificateNames certificateNames() {
         return CertificateNames.of(listeners.values());
+    }
+
+    /** Returns the PEM files of all listeners, including the peer listener. */
+    public List<Path> tlsFiles() {
+        return Stream.concat(
+                        listeners.values().stream()
+                                .flatMap(listener -> Stream.ofNullable(listener.tls()))
+                                .flatMap(tls -> tls.files().stream()),
+                        Stream.ofNullable(peerTls).flatMap(peer -> peer.files().stream()))
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Loads the PEM files as the start of a broker does.
+     *
+     * @throws IOException if the broker would not start with them
+     */
+    public void checkTlsFiles(InstantSource clock) throws IOException {
+        for (var listener : listeners.entrySet()) {
+            if (listener.getValue().tls() != null) {
+                var _ = new ListenerTls(listener.getKey(), listener.getValue(), clock);
+            }
+        }
+        if (peerTls != null) {
+            var _ = new PeerTls(peerTls, clock);
+        }
     }
 
     /** @param name of one of this node's listeners */

@@ -218,7 +218,7 @@ public final class BrokerSettings {
         return SecurityWarnings.of(this);
     }
 
-    SecuritySettings security() {
+    public SecuritySettings security() {
         return security;
     }
 

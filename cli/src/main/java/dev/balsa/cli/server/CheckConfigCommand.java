@@ -3,12 +3,17 @@ package dev.balsa.cli.server;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigSource;
+import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.config.ConfigKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +24,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "check-config",
-        description = "Validates a configuration and shows every option with its value and source.",
+        description = "Validates a configuration and its TLS files, and shows every option with its value and source.",
         footer = {"", "Example:", "  balsa server check-config --config conf/broker-1.properties"})
 final class CheckConfigCommand implements Callable<Integer> {
     @Mixin
@@ -46,12 +51,31 @@ final class CheckConfigCommand implements Callable<Integer> {
         // Without a file, the command only lists the options, and required ones may be missing.
         if (configuration.hasFile()) {
             try {
-                BrokerSettings.of(config).warnings().forEach(warning -> terminal.progress("warning: " + warning));
+                BrokerSettings settings = BrokerSettings.of(config);
+                settings.warnings().forEach(warning -> terminal.progress("warning: " + warning));
+                checkTlsFiles(settings.security());
             } catch (ConfigException e) {
                 throw new CommandFailure(
                         ExitCode.USAGE, String.join("; ", e.problems()), "correcting these options in the file");
             }
         }
         return ExitCode.OK;
+    }
+
+    /** Missing files are no error, because a configuration is often checked before it is copied to its broker. */
+    private void checkTlsFiles(SecuritySettings security) {
+        List<Path> unreadable = security.tlsFiles().stream()
+                .filter(file -> !Files.isReadable(file))
+                .toList();
+        if (!unreadable.isEmpty()) {
+            terminal.progress("warning: the certificates were not checked, because " + unreadable
+                    + " cannot be read; run this command on the broker's machine, as the broker's user");
+            return;
+        }
+        try {
+            security.checkTlsFiles(InstantSource.system());
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "replacing that file");
+        }
     }
 }

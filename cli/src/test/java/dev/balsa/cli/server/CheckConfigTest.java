@@ -1,0 +1,58 @@
+package dev.balsa.cli.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.security.CertificateAuthority;
+import dev.balsa.cli.Balsa;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CheckConfigTest {
+    @ParameterizedTest
+    @CsvSource({
+        "ssl.key.location, broker.key, 0, ''",
+        "ssl.key.location, other.key, 2, does not belong to the certificate",
+        "peer.ssl.key.location, other.key, 2, does not belong to the certificate",
+        "peer.ssl.ca.location, foreign/ca.pem, 2, other brokers would reject this one",
+        "ssl.key.location, absent.key, 0, the certificates were not checked"
+    })
+    void tlsFilesAreLoadedAsAtAStart(String option, String file, int exitCode, String message, @TempDir Path directory)
+            throws IOException {
+        var ca = CertificateAuthority.openOrCreate(directory);
+        for (String name : List.of("broker", "other")) {
+            ca.issue(name, List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(30)));
+        }
+        CertificateAuthority.openOrCreate(directory.resolve("foreign"));
+        Path config = Files.writeString(directory.resolve("broker.properties"), """
+            node.id=1
+            controller.quorum.voters=1@127.0.0.1:9192
+            log.dirs=%1$s/data
+            ssl.certificate.location=%1$s/broker.pem
+            ssl.key.location=%1$s/broker.key
+            peer.ssl.certificate.location=%1$s/broker.pem
+            peer.ssl.key.location=%1$s/broker.key
+            peer.ssl.ca.location=%1$s/ca.pem
+            """.formatted(directory));
+        String override = option + "=" + directory.resolve(file);
+
+        var err = new StringWriter();
+        assertEquals(
+                exitCode,
+                Balsa.commandLine()
+                        .setOut(new PrintWriter(new StringWriter()))
+                        .setErr(new PrintWriter(err))
+                        .execute("server", "check-config", "--config", config.toString(), "--override", override),
+                err::toString);
+        assertTrue(err.toString().contains(message), err::toString);
+    }
+}
