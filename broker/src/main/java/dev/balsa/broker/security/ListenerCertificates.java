@@ -31,9 +31,8 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
     public List<X509Certificate> path() {
         List<X509Certificate> path = new ArrayList<>(List.of(chain.getFirst()));
         while (issuer(path.getLast(), trusted).isEmpty()) {
-            Optional<X509Certificate> next = issuer(path.getLast(), chain)
-                    .filter(ca ->
-                            !path.contains(ca) && !ca.getSubjectX500Principal().equals(ca.getIssuerX500Principal()));
+            Optional<X509Certificate> next =
+                    issuer(path.getLast(), chain).filter(ca -> !path.contains(ca) && !isRoot(ca));
             if (next.isEmpty()) {
                 break;
             }
@@ -64,6 +63,26 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
                 .orElseThrow());
     }
 
+    /**
+     * Returns the name of a CA that the chain omits, although a client that trusts only the root CA may need it
+     * (RFC 8446, section 4.4.2). An unknown CA that has signed an intermediate CA counts as the root.
+     *
+     * @param known the CAs that this node trusts, on any listener
+     */
+    public Optional<String> missingIssuer(List<X509Certificate> known) {
+        List<X509Certificate> sent = new ListenerCertificates(chain, List.of()).path();
+        X509Certificate last = sent.getLast();
+        List<X509Certificate> roots = Stream.concat(chain.stream(), known.stream())
+                .filter(ListenerCertificates::isRoot)
+                .toList();
+        boolean isComplete = isRoot(last)
+                || issuer(last, roots).isPresent()
+                || (sent.size() > 1 && issuer(last, known).isEmpty());
+        return isComplete
+                ? Optional.empty()
+                : Optional.of(last.getIssuerX500Principal().getName());
+    }
+
     /** Whether the key usage and the extended key usage allow a server to present the certificate. */
     public boolean isForServers() {
         try {
@@ -74,6 +93,10 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
         } catch (CertificateException _) {
             return false;
         }
+    }
+
+    private static boolean isRoot(X509Certificate certificate) {
+        return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 
     private static Optional<X509Certificate> issuer(X509Certificate certificate, List<X509Certificate> candidates) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.HostNames;
@@ -34,6 +35,7 @@ public record CertificateHealth(
     static final String INVALID = "CERTIFICATE_INVALID";
     static final String FILES_UNUSABLE = "CERTIFICATE_FILES_UNUSABLE";
     static final String HOST_MISMATCH = "CERTIFICATE_HOST_MISMATCH";
+    static final String CHAIN_INCOMPLETE = "CERTIFICATE_CHAIN_INCOMPLETE";
 
     private static final String REPLACE = "; replace its files, no restart is needed";
 
@@ -52,8 +54,13 @@ public record CertificateHealth(
     public List<Problem> checkBroker(int brokerId) {
         // Listeners usually share their files, and then also their problems.
         Map<Problem, List<String>> affected = new LinkedHashMap<>();
-        for (TlsStatus status : listeners.get()) {
-            check(status, brokerId)
+        List<TlsStatus> statuses = listeners.get();
+        List<X509Certificate> knownCas = statuses.stream()
+                .flatMap(status -> status.inUse().trusted().stream())
+                .distinct()
+                .toList();
+        for (TlsStatus status : statuses) {
+            Stream.concat(check(status, brokerId).stream(), checkChain(status, knownCas, brokerId).stream())
                     .forEach(problem -> affected.computeIfAbsent(problem, _ -> new ArrayList<>())
                             .add(status.listener()));
         }
@@ -101,6 +108,21 @@ public record CertificateHealth(
                                                 + ", so clients that verify it cannot"
                                                 + " connect; issue one with that subject alternative name, or advertise a host that it names")));
         return problems;
+    }
+
+    /** Only a warning, since clients may trust the omitted CA itself. {@link PeerTrustHealth} checks the peers. */
+    private static Optional<Problem> checkChain(TlsStatus status, List<X509Certificate> knownCas, int brokerId) {
+        if (status.listener().equals(ListenerConfig.PEER)) {
+            return Optional.empty();
+        }
+        return status.inUse()
+                .missingIssuer(knownCas)
+                .map(issuer -> Problem.warning(
+                        CHAIN_INCOMPLETE,
+                        brokerId,
+                        "the certificate file lacks the CA " + issuer + ", so clients cannot connect unless they trust"
+                                + " that CA directly; append its certificate to the file in ssl.certificate.location,"
+                                + " no restart is needed"));
     }
 
     /** The dates of a trusted CA are only worth a warning: Java ignores them, and clients have their own copy of it. */

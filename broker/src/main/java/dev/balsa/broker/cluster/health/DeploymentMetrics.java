@@ -20,7 +20,8 @@ public record DeploymentMetrics(int brokerId, RackHealth racks, AddressHealth ad
             AddressHealth.LISTENERS_DIFFER,
             CertificateHealth.INVALID,
             CertificateHealth.FILES_UNUSABLE,
-            CertificateHealth.HOST_MISMATCH);
+            CertificateHealth.HOST_MISMATCH,
+            CertificateHealth.CHAIN_INCOMPLETE);
 
     @Override
     public void collect(Samples samples) {

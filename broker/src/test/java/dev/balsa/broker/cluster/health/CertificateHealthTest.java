@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -106,7 +107,44 @@ class CertificateHealthTest {
     @Test
     void keyMustBeAllowedToSign() throws Exception {
         keyUsage = KeyUsage.keyAgreement;
-        assertEquals("ERROR CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "ca", -9, 99)), List.of()));
+        assertEquals("ERROR CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "host", -9, 99)), List.of()));
+    }
+
+    /** Each CA has signed the certificate before it: host, issuing, policy, root. */
+    @ParameterizedTest
+    @CsvSource({
+        "host, '', true",
+        "host, root, true",
+        "host, issuing policy root, true",
+        "host policy, root, true",
+        "host issuing, policy root, true",
+        "host issuing, '', false",
+        "host issuing policy, root, false",
+        "host policy issuing, root, false",
+        "host issuing policy root, '', false"
+    })
+    void chainMustIncludeTheIntermediateCas(String sent, String trusted, boolean isIncomplete) throws Exception {
+        Map<String, X509Certificate> certificates = Map.of(
+                "host", issue("host", "issuing", -9, 99),
+                "issuing", issue("issuing", "policy", -9, 99),
+                "policy", issue("policy", "root", -9, 99),
+                "root", issue("root", "root", -9, 99));
+        Function<String, List<X509Certificate>> named = names -> Stream.of(names.split(" "))
+                .filter(name -> !name.isEmpty())
+                .map(certificates::get)
+                .toList();
+        assertEquals(
+                isIncomplete ? "WARNING CERTIFICATE_CHAIN_INCOMPLETE" : "",
+                check("host:1", named.apply(sent), named.apply(trusted)));
+    }
+
+    @Test
+    void rootCaMayBeOmittedOnlyIfItIsKnown() throws Exception {
+        X509Certificate host = issue("host", "root", -9, 99);
+        X509Certificate root = issue("root", "root", -9, 99);
+        assertEquals("WARNING CERTIFICATE_CHAIN_INCOMPLETE", check("host:1", List.of(host), List.of()));
+        assertEquals("", check("host:1", List.of(host), List.of(root)));
+        assertEquals("", check("host:1", List.of(host, root), List.of()));
     }
 
     @Test
@@ -130,7 +168,7 @@ class CertificateHealthTest {
     void certificateMustNameTheAdvertisedHost(String host, boolean matches) throws Exception {
         X509Certificate certificate = issue(
                 "host",
-                "ca",
+                "host",
                 -9,
                 99,
                 new GeneralName(GeneralName.dNSName, "*.example.com"),
