@@ -63,26 +63,6 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
                 .orElseThrow());
     }
 
-    /**
-     * Returns the name of a CA that the chain omits, although a client that trusts only the root CA may need it
-     * (RFC 8446, section 4.4.2). An unknown CA that has signed an intermediate CA counts as the root.
-     *
-     * @param known the CAs that this node trusts, on any listener
-     */
-    public Optional<String> missingIssuer(List<X509Certificate> known) {
-        List<X509Certificate> sent = new ListenerCertificates(chain, List.of()).path();
-        X509Certificate last = sent.getLast();
-        List<X509Certificate> roots = Stream.concat(chain.stream(), known.stream())
-                .filter(ListenerCertificates::isRoot)
-                .toList();
-        boolean isComplete = isRoot(last)
-                || issuer(last, roots).isPresent()
-                || (sent.size() > 1 && issuer(last, known).isEmpty());
-        return isComplete
-                ? Optional.empty()
-                : Optional.of(last.getIssuerX500Principal().getName());
-    }
-
     /** Whether the key usage and the extended key usage allow a server to present the certificate. */
     public boolean isForServers() {
         try {
@@ -95,11 +75,11 @@ public record ListenerCertificates(List<X509Certificate> chain, List<X509Certifi
         }
     }
 
-    private static boolean isRoot(X509Certificate certificate) {
+    static boolean isRoot(X509Certificate certificate) {
         return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 
-    private static Optional<X509Certificate> issuer(X509Certificate certificate, List<X509Certificate> candidates) {
+    static Optional<X509Certificate> issuer(X509Certificate certificate, List<X509Certificate> candidates) {
         return candidates.stream()
                 .filter(ca -> ca.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())
                         && hasSigned(ca, certificate))

@@ -7,6 +7,7 @@ import dev.balsa.broker.config.PeerTlsMode;
 import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Collections;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,31 +62,29 @@ public record SecuritySettings(
         return CertificateNames.of(listeners.values());
     }
 
-    /** Returns the PEM files of all listeners, including the peer listener. */
-    public List<Path> tlsFiles() {
-        return Stream.concat(
-                        listeners.values().stream()
-                                .flatMap(listener -> Stream.ofNullable(listener.tls()))
-                                .flatMap(tls -> tls.files().stream()),
-                        Stream.ofNullable(peerTls).flatMap(peer -> peer.files().stream()))
-                .distinct()
-                .toList();
-    }
-
     /**
-     * Loads the PEM files as the start of a broker does.
+     * Loads the PEM files as the start of a broker does. Skips the listeners with a file that cannot be read.
      *
-     * @throws IOException if the broker would not start with them
+     * @return the files that cannot be read
+     * @throws IOException if the broker would not start with the others
      */
-    public void checkTlsFiles(InstantSource clock) throws IOException {
+    public Set<Path> checkTlsFiles(InstantSource clock) throws IOException {
+        Set<Path> unreadable = new TreeSet<>();
         for (var listener : listeners.entrySet()) {
-            if (listener.getValue().tls() != null) {
+            ListenerSecuritySettings.Tls tls = listener.getValue().tls();
+            if (tls != null && areReadable(tls.files(), unreadable)) {
                 var _ = new ListenerTls(listener.getKey(), listener.getValue(), clock);
             }
         }
-        if (peerTls != null) {
+        if (peerTls != null && areReadable(peerTls.files(), unreadable)) {
             var _ = new PeerTls(peerTls, clock);
         }
+        return unreadable;
+    }
+
+    private static boolean areReadable(List<Path> files, Set<Path> unreadable) {
+        files.stream().filter(file -> !Files.isReadable(file)).forEach(unreadable::add);
+        return Collections.disjoint(files, unreadable);
     }
 
     /** @param name of one of this node's listeners */

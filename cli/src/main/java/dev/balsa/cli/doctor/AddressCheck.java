@@ -4,6 +4,7 @@ import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.http.listener.KafkaProbe;
 import dev.balsa.broker.http.listener.ListenerView;
 import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.PresentedChain;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.v1.BrokerMetadata;
@@ -100,14 +101,25 @@ final class AddressCheck {
         if (source != null) {
             checkIdentity(source, view);
         }
-        for (X509Certificate certificate : dialer.chain()) {
-            Instant expiry = certificate.getNotAfter().toInstant();
-            if (expiry.isBefore(Instant.now().plus(BrokerSecurity.EXPIRY_WARNING))) {
-                warnings.add("the certificate " + certificate.getSubjectX500Principal() + " expires at " + expiry
-                        + "; replace it in ssl.certificate.location on broker " + view.brokerId());
-            }
+        if (!dialer.chain().isEmpty()) {
+            findRisks(new PresentedChain(dialer.chain()))
+                    .forEach(risk -> warnings.add(
+                            risk + "; replace it in ssl.certificate.location on broker " + view.brokerId()));
         }
         return new Diagnosis.Passed(target, protocol, view, warnings);
+    }
+
+    /** Describes what this handshake has accepted, but a later one or another client may not. */
+    private static List<String> findRisks(PresentedChain chain) {
+        List<String> risks = new ArrayList<>();
+        for (X509Certificate certificate : chain.path()) {
+            Instant expiry = certificate.getNotAfter().toInstant();
+            if (expiry.isBefore(Instant.now().plus(BrokerSecurity.EXPIRY_WARNING))) {
+                risks.add("the certificate " + certificate.getSubjectX500Principal() + " expires at " + expiry);
+            }
+        }
+        chain.weaknesses().forEach(weakness -> risks.add(weakness + ", so clients that use OpenSSL may reject it"));
+        return risks;
     }
 
     private void checkIdentity(Target.Source source, ListenerView view) throws StepFailure {

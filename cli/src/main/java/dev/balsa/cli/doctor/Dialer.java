@@ -16,6 +16,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
@@ -106,6 +107,13 @@ final class Dialer {
         } catch (SocketTimeoutException _) {
             throw silence(target);
         } catch (IOException e) {
+            if (e instanceof SSLException && String.valueOf(e.getMessage()).contains("internal_error")) {
+                throw new StepFailure(
+                        Step.TLS,
+                        "the broker cannot complete a TLS handshake: " + e.getMessage(),
+                        "correct the certificate in ssl.certificate.location on " + target.broker()
+                                + " (or in the listener's override); its log and balsa cluster health name the cause");
+            }
             String cause = HandshakeErrors.describe(e);
             if (cause == null || cause.contains("application_protocol")) {
                 return false;

@@ -11,8 +11,6 @@ import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.config.ConfigKey;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,16 +62,10 @@ final class CheckConfigCommand implements Callable<Integer> {
 
     /** Missing files are no error, because a configuration is often checked before it is copied to its broker. */
     private void checkTlsFiles(SecuritySettings security) {
-        List<Path> unreadable = security.tlsFiles().stream()
-                .filter(file -> !Files.isReadable(file))
-                .toList();
-        if (!unreadable.isEmpty()) {
-            terminal.progress("warning: the certificates were not checked, because " + unreadable
-                    + " cannot be read; run this command on the broker's machine, as the broker's user");
-            return;
-        }
         try {
-            security.checkTlsFiles(InstantSource.system());
+            security.checkTlsFiles(InstantSource.system())
+                    .forEach(file -> terminal.progress("warning: " + file + " cannot be read, so the TLS files of its"
+                            + " listeners were not checked; run this command on the broker's machine, as its user"));
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "replacing that file");
         }

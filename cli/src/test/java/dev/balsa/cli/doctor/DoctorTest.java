@@ -2,13 +2,17 @@ package dev.balsa.cli.doctor;
 
 import dev.balsa.broker.security.CertificateAuthority;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -200,6 +204,25 @@ class DoctorTest {
         try (var silent = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
             site.balsa("127.0.0.1:" + silent.getLocalPort(), "doctor --connect-timeout 1")
                     .expect(10, "does not respond");
+        }
+    }
+
+    @Test
+    void brokerThatFailsItsHandshakeIsNotTakenForPlaintext() throws Exception {
+        // A record with the fatal alert internal_error (RFC 8446, section 6).
+        byte[] alert = {21, 3, 3, 0, 2, 2, 80};
+        try (var broker = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"));
+                var thread = Executors.newSingleThreadExecutor()) {
+            broker.setSoTimeout(60_000);
+            Future<Long> served = thread.submit(() -> {
+                try (Socket client = broker.accept()) {
+                    client.getOutputStream().write(alert);
+                    return client.getInputStream().transferTo(OutputStream.nullOutputStream());
+                }
+            });
+            site.balsa("127.0.0.1:" + broker.getLocalPort(), "doctor --ca ~/ca/ca.pem")
+                    .expect(10, "cannot complete a TLS handshake.*\\n.*ssl.certificate.location");
+            served.get();
         }
     }
 

@@ -24,7 +24,7 @@ class CheckConfigTest {
         "ssl.key.location, other.key, 2, does not belong to the certificate",
         "peer.ssl.key.location, other.key, 2, does not belong to the certificate",
         "peer.ssl.ca.location, foreign/ca.pem, 2, other brokers would reject this one",
-        "ssl.key.location, absent.key, 0, the certificates were not checked"
+        "ssl.key.location, absent.key, 0, absent.key cannot be read"
     })
     void tlsFilesAreLoadedAsAtAStart(String option, String file, int exitCode, String message, @TempDir Path directory)
             throws IOException {
@@ -42,6 +42,8 @@ class CheckConfigTest {
             peer.ssl.certificate.location=%1$s/broker.pem
             peer.ssl.key.location=%1$s/broker.key
             peer.ssl.ca.location=%1$s/ca.pem
+            listeners=SSL://127.0.0.1:9393
+            listener.name.ssl.ssl.certificate.location=%1$s/on-another-machine.pem
             """.formatted(directory));
         String override = option + "=" + directory.resolve(file);
 

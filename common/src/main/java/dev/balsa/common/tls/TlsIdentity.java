@@ -31,8 +31,8 @@ public record TlsIdentity(List<X509Certificate> chain, PrivateKey key) {
         PrivateKey privateKey = key.privateKey(publicKey, password);
         // During a rotation, one of the two files is replaced first.
         if (!isPair(publicKey, privateKey)) {
-            throw new IOException(
-                    "the key in " + key.source() + " does not belong to the certificate in " + certificates.source());
+            throw new IOException("the key in " + key.source() + " does not belong to the certificate in "
+                    + certificates.source() + (chain.size() > 1 ? ", which must come before its CAs" : ""));
         }
         return new TlsIdentity(chain, privateKey);
     }

@@ -5,6 +5,8 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.HostNames;
 import dev.balsa.broker.security.ListenerCertificates;
+import dev.balsa.broker.security.PresentedChain;
+import dev.balsa.broker.security.PresentedChain.Validation;
 import dev.balsa.broker.security.TlsStatus;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -110,19 +112,33 @@ public record CertificateHealth(
         return problems;
     }
 
-    /** Only a warning, since clients may trust the omitted CA itself. {@link PeerTrustHealth} checks the peers. */
-    private static Optional<Problem> checkChain(TlsStatus status, List<X509Certificate> knownCas, int brokerId) {
+    /** The peer listener is exempt, because {@link PeerTrustHealth} knows whom its clients trust. */
+    private static List<Problem> checkChain(TlsStatus status, List<X509Certificate> knownCas, int brokerId) {
         if (status.listener().equals(ListenerConfig.PEER)) {
-            return Optional.empty();
+            return List.of();
         }
-        return status.inUse()
-                .missingIssuer(knownCas)
-                .map(issuer -> Problem.warning(
+        var chain = new PresentedChain(status.inUse().chain());
+        List<Problem> problems = new ArrayList<>();
+        switch (chain.validate(knownCas)) {
+            case Validation.Valid() -> {}
+            case Validation.Invalid(String cause) ->
+                problems.add(Problem.error(
+                        INVALID,
+                        brokerId,
+                        "the certificate chain is invalid (" + cause + "), so new connections fail" + REPLACE));
+            // Only a warning, since that CA may be the root that the clients trust.
+            case Validation.Incomplete(String issuer) ->
+                problems.add(Problem.warning(
                         CHAIN_INCOMPLETE,
                         brokerId,
                         "the certificate file lacks the CA " + issuer + ", so clients cannot connect unless they trust"
-                                + " that CA directly; append its certificate to the file in ssl.certificate.location,"
-                                + " no restart is needed"));
+                                + " that CA directly; append it to the file in ssl.certificate.location, or in"
+                                + " listener.name.NAME.ssl.certificate.location if that is set; no restart is needed"));
+        }
+        chain.weaknesses()
+                .forEach(weakness -> problems.add(Problem.warning(
+                        INVALID, brokerId, weakness + ", so clients that use OpenSSL may reject it" + REPLACE)));
+        return problems;
     }
 
     /** The dates of a trusted CA are only worth a warning: Java ignores them, and clients have their own copy of it. */

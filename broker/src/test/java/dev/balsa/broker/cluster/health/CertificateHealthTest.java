@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -8,6 +9,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.security.ListenerCertificates;
 import dev.balsa.broker.security.TlsStatus;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -27,23 +29,33 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class CertificateHealthTest {
 
     private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
 
     private final Map<String, KeyPair> keys = new HashMap<>();
-    private int keyUsage = KeyUsage.digitalSignature;
+    /** Replace the extensions of the same type, by the name of the certificate. */
+    private final Map<String, Extension> flaws = new HashMap<>();
+
+    private String digest = "SHA256";
 
     private X509Certificate issue(String name, String issuer, int fromDay, int untilDay, GeneralName... hosts)
             throws Exception {
@@ -56,14 +68,23 @@ class CertificateHealthTest {
                 Date.from(NOW.plus(Duration.ofDays(untilDay))),
                 new X500Name("CN=" + name),
                 keys.computeIfAbsent(name, _ -> generator.generateKeyPair()).getPublic());
+        boolean isCa = !name.equals("host");
+        int keyUsage = isCa ? KeyUsage.keyCertSign : KeyUsage.digitalSignature;
         builder.addExtension(Extension.keyUsage, true, new KeyUsage(keyUsage));
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa));
+        Extension flaw = flaws.get(name);
+        if (flaw != null && builder.hasExtension(flaw.getExtnId())) {
+            builder.replaceExtension(flaw);
+        } else if (flaw != null) {
+            builder.addExtension(flaw);
+        }
         if (hosts.length > 0) {
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(hosts));
         }
         PrivateKey key =
                 keys.computeIfAbsent(issuer, _ -> generator.generateKeyPair()).getPrivate();
         return new JcaX509CertificateConverter()
-                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key)));
+                .getCertificate(builder.build(new JcaContentSignerBuilder(digest + "withECDSA").build(key)));
     }
 
     private static String check(String address, List<X509Certificate> chain, List<X509Certificate> trusted) {
@@ -106,7 +127,7 @@ class CertificateHealthTest {
 
     @Test
     void keyMustBeAllowedToSign() throws Exception {
-        keyUsage = KeyUsage.keyAgreement;
+        flaws.put("host", Extension.create(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyAgreement)));
         assertEquals("ERROR CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "host", -9, 99)), List.of()));
     }
 
@@ -118,7 +139,8 @@ class CertificateHealthTest {
         "host, issuing policy root, true",
         "host policy, root, true",
         "host issuing, policy root, true",
-        "host issuing, '', false",
+        "host issuing, root, true",
+        "host issuing, issuing, false",
         "host issuing policy, root, false",
         "host policy issuing, root, false",
         "host issuing policy root, '', false"
@@ -138,6 +160,43 @@ class CertificateHealthTest {
                 check("host:1", named.apply(sent), named.apply(trusted)));
     }
 
+    static Stream<Arguments> flawedCas() throws IOException {
+        var elsewhere = new GeneralSubtree[] {new GeneralSubtree(new GeneralName(GeneralName.dNSName, "elsewhere"))};
+        var forClients = new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth);
+        return Stream.of(
+                arguments(Extension.create(Extension.basicConstraints, true, new BasicConstraints(false)), "ERROR"),
+                arguments(Extension.create(Extension.basicConstraints, true, new BasicConstraints(0)), "ERROR"),
+                arguments(Extension.create(Extension.keyUsage, true, new KeyUsage(KeyUsage.cRLSign)), "ERROR"),
+                arguments(
+                        Extension.create(Extension.nameConstraints, true, new NameConstraints(elsewhere, null)),
+                        "ERROR"),
+                arguments(Extension.create(Extension.extendedKeyUsage, false, forClients), "WARNING"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("flawedCas")
+    void everyCaMustBeAllowedToIssueWhatIsBelowIt(Extension flaw, String severity) throws Exception {
+        flaws.put("policy", flaw);
+        List<X509Certificate> chain = List.of(
+                issue("host", "issuing", -9, 99, new GeneralName(GeneralName.dNSName, "host")),
+                issue("issuing", "policy", -9, 99),
+                issue("policy", "root", -9, 99));
+        assertEquals(severity + " CERTIFICATE_INVALID", check("host:1", chain, List.of(issue("root", "root", -9, 99))));
+    }
+
+    @Test
+    void signatureAndKeyMustBeStrongEnoughForOpenSsl() throws Exception {
+        List<X509Certificate> root = List.of(issue("root", "root", -9, 99));
+        digest = "SHA1";
+        assertEquals("WARNING CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "root", -9, 99)), root));
+
+        digest = "SHA256";
+        KeyPairGenerator rsa = KeyPairGenerator.getInstance("RSA");
+        rsa.initialize(1024);
+        keys.put("host", rsa.generateKeyPair());
+        assertEquals("WARNING CERTIFICATE_INVALID", check("host:1", List.of(issue("host", "root", -9, 99)), root));
+    }
+
     @Test
     void rootCaMayBeOmittedOnlyIfItIsKnown() throws Exception {
         X509Certificate host = issue("host", "root", -9, 99);
@@ -149,8 +208,11 @@ class CertificateHealthTest {
 
     @Test
     void expiredCaMattersOnlyWithoutASuccessor() throws Exception {
-        List<X509Certificate> chain =
-                List.of(issue("host", "ca", -9, 99), issue("ca", "root", -9, -1), issue("ca", "root", -9, 99));
+        List<X509Certificate> chain = List.of(
+                issue("host", "ca", -9, 99),
+                issue("ca", "root", -9, -1),
+                issue("ca", "root", -9, 99),
+                issue("root", "root", -9, 99));
         X509Certificate old = issue("old", "old", -9, -1);
         assertEquals("", check("host:1", chain, List.of(old, issue("new", "new", -9, 99))));
         assertEquals("WARNING CERTIFICATE_EXPIRED", check("host:1", chain, List.of(old)));
