@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Judges the certificates that a listener presents as a client would that trusts only their root CA. Immutable. */
+/** Checks the certificates that a listener presents, like a client that trusts only their root CA. Immutable. */
 public final class PresentedChain {
     /** The minimum of OpenSSL's security level 2, which is the default of common Linux distributions. */
     private static final int MIN_RSA_BITS = 2048;

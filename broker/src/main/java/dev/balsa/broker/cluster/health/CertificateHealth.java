@@ -132,8 +132,8 @@ public record CertificateHealth(
                         CHAIN_INCOMPLETE,
                         brokerId,
                         "the certificate file lacks the CA " + issuer + ", so clients cannot connect unless they trust"
-                                + " that CA directly; append it to the file in ssl.certificate.location, or in"
-                                + " listener.name.NAME.ssl.certificate.location if that is set; no restart is needed"));
+                                + " that CA directly; append it to the file in ssl.certificate.location"
+                                + " (or in the listener's override), no restart is needed"));
         }
         chain.weaknesses()
                 .forEach(weakness -> problems.add(Problem.warning(
