@@ -56,6 +56,9 @@ public final class KafkaProgram implements Program {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(10);
 
+    /** The default of the broker option {@code offset.metadata.max.bytes}. */
+    private static final int MAX_OFFSET_METADATA = 4096;
+
     private final Broker broker;
     private final long startMs = System.currentTimeMillis();
     private final Map<String, Integer> partitionCounts = new HashMap<>();
@@ -309,10 +312,12 @@ public final class KafkaProgram implements Program {
         Map<TopicPartition, Long> endOffsets = new HashMap<>();
         long startNanos = System.nanoTime();
         rebalancing = false;
+        boolean mayHaveRejoined;
         do {
             if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 throw new AssertionError("still at " + positions() + " instead of " + endOffsets + " after " + TIMEOUT);
             }
+            mayHaveRejoined = mayRebalanceAgain;
             try {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
                 if (records.count() > maxPollRecords) {
@@ -326,8 +331,23 @@ public final class KafkaProgram implements Program {
                 read.computeIfAbsent(e.topicPartition(), _ -> new ArrayList<>()).add("@" + e.offset() + " rejected");
                 consumer.seek(e.topicPartition(), e.offset() + 1);
             }
-        } while (!isFullyAssigned() || !isAtEnd(endOffsets));
+        } while (!isFullyAssigned() || !isAtEnd(endOffsets) || awaitsSecondRebalance(mayHaveRejoined));
         return sorted(read, lines -> lines);
+    }
+
+    /**
+     * Whether a second rebalance could make the next commit fail. It starts in the poll after the first one has ended.
+     * While it runs, Kafka rejects a commit for that reason before it checks the size of the metadata.
+     */
+    private boolean awaitsSecondRebalance(boolean mayHaveRejoined) {
+        if (subscribed == null || !mayRebalanceAgain) {
+            return false;
+        }
+        TopicPartition any =
+                new TopicPartition(partitionCounts.keySet().iterator().next(), 0);
+        var neverStored = Map.of(any, new OffsetAndMetadata(0, "x".repeat(MAX_OFFSET_METADATA + 1)));
+        return !mayHaveRejoined
+                || outcome(() -> run(() -> consumer.commitSync(neverStored))).contains("RebalanceInProgress");
     }
 
     private boolean isFullyAssigned() {
