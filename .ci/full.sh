@@ -14,7 +14,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance security http storage-format monitoring browser
+  other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
   client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
@@ -89,10 +89,17 @@ part_client-networks() {
   run_tests -Pfull -Dtest=ClientNetworksTest -Dnetworks.clients="${CLIENTS:-all}" -Dnetworks.faults="${FAULTS:-all}"
 }
 
+part_tutorials() {
+  require_test_kit
+  require_debian kcat:kcat curl:curl jq:jq
+  system-tests/tutorials/run
+  system-tests/tutorials/run docs/guides/{topics,compaction,queues}.md
+}
+
 part_security() {
   require_debian curl:curl openssl:openssl
   require_conda grpcurl:grpcurl=1.9.3
-  system-tests/security/check
+  system-tests/tutorials/run docs/guides/security.md
 }
 
 part_http() {
