@@ -19,6 +19,11 @@ public interface RequestContext extends ClientIdentity {
         return false;
     }
 
+    /** The library that a Kafka client has named in ApiVersions (KIP-511), or an empty string. */
+    default String clientSoftware() {
+        return "";
+    }
+
     /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
     long remainingNanos();
     /** Whether the client has cancelled the request or disconnected. */

@@ -99,7 +99,7 @@ public record RecordJson(
      *
      * @throws IllegalArgumentException with the problem
      */
-    static RecordJson parse(byte[] line) {
+    public static RecordJson parse(byte[] line) {
         JsonObject record = object(document(line), FIELDS);
         List<Header> headers = new ArrayList<>();
         if (record.has("headers")) {

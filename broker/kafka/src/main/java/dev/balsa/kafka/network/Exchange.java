@@ -59,6 +59,7 @@ final class Exchange implements KafkaRequest {
     private final int sizeBytes;
     private final int oversizedBytes;
     private final int sequence;
+    private final String software;
     private final Cancellation cancellation = new Cancellation();
     private final long receivedNanos = System.nanoTime();
     private Errors outcome = Errors.NONE;
@@ -116,8 +117,9 @@ final class Exchange implements KafkaRequest {
         }
         objectBytes = reader.objectBytes();
         hasMemory = memory.reserve(objectBytes);
-        sequence =
-                ClientSoftware.of(connection).ordersRequests() ? header.correlationId() & Integer.MAX_VALUE : UNORDERED;
+        ClientSoftware client = ClientSoftware.of(connection);
+        software = client.name();
+        sequence = client.ordersRequests() ? header.correlationId() & Integer.MAX_VALUE : UNORDERED;
     }
 
     ApiKeys key() {
@@ -260,6 +262,11 @@ final class Exchange implements KafkaRequest {
     @Override
     public boolean speaksKafka() {
         return true;
+    }
+
+    @Override
+    public String clientSoftware() {
+        return software;
     }
 
     @Override

@@ -2,6 +2,9 @@ package dev.balsa.kafka.protocol;
 
 /** The library that a client has named in ApiVersions (KIP-511). Event loop only. */
 public final class ClientSoftware {
+    private static final int MAX_NAME_CHARS = 100;
+
+    private String name = "";
     private boolean isJava;
     private boolean isLibrdkafka;
 
@@ -11,7 +14,13 @@ public final class ClientSoftware {
         return connection.state(ClientSoftware.class, ClientSoftware::new);
     }
 
+    /** Returns an empty string if the client has named none. */
+    public String name() {
+        return name;
+    }
+
     public void setName(String name) {
+        this.name = name.substring(0, Math.min(name.length(), MAX_NAME_CHARS));
         isJava = name.equals("apache-kafka-java");
         // Programs that embed librdkafka may give it their own name.
         isLibrdkafka = name.contains("rdkafka") || name.startsWith("confluent-kafka-") || name.equals("ClickHouse");

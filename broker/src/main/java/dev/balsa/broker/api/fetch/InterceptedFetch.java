@@ -35,9 +35,21 @@ final class InterceptedFetch {
                     CompletableFuture<List<Result<FetchedRecords>>> rest = others.isEmpty()
                             ? CompletableFuture.completedFuture(List.of())
                             : read.apply(others.size() == errors.size() ? request : request.withoutWait(others));
-                    return rest.thenApply(fetched -> Denials.merge(errors, fetched, Result.Failed::new));
+                    return rest.thenApply(fetched -> {
+                        reportFirstFailure(fetched);
+                        return Denials.merge(errors, fetched, Result.Failed::new);
+                    });
                 })
                 .thenCompose(this::respond);
+    }
+
+    private void reportFirstFailure(List<Result<FetchedRecords>> results) {
+        for (Result<FetchedRecords> result : results) {
+            if (result instanceof Result.Failed<FetchedRecords>(Failure failure)) {
+                call.onFailed(failure);
+                return;
+            }
+        }
     }
 
     private List<Optional<Failure>> errors(InjectedError error) {

@@ -18,6 +18,11 @@ record PartialRequest(RequestContext whole, CompletableFuture<?> response) imple
     }
 
     @Override
+    public String clientSoftware() {
+        return whole.clientSoftware();
+    }
+
+    @Override
     public String listener() {
         return whole.listener();
     }

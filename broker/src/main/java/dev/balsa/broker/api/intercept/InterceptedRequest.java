@@ -7,6 +7,7 @@ import java.util.List;
  *
  * @param id unique until the broker restarts
  * @param isKafka whether it arrived on the Kafka listener
+ * @param software the library that a Kafka client has named in ApiVersions (KIP-511)
  * @param topics for a metadata request, empty if it asks for all
  * @param acks of a produce request: 0, 1, or -1 for all
  */
@@ -15,6 +16,7 @@ public record InterceptedRequest(
         Operation operation,
         boolean isKafka,
         String clientId,
+        String software,
         List<String> topics,
         String group,
         String transactionalId,

@@ -59,6 +59,7 @@ public final class Interception {
                 operation,
                 context.speaksKafka(),
                 context.clientId(),
+                context.clientSoftware(),
                 topics.stream().distinct().toList(),
                 group,
                 transactionalId,
@@ -118,9 +119,20 @@ public final class Interception {
                     isForwarded(context) ? CompletableFuture.completedFuture(InjectedError.NONE) : onRequest(List.of());
             return admitted.thenCompose(error -> Futures.attempt(() -> {
                         error.throwIfPresent();
-                        return serve.start();
+                        return Futures.attempt(serve).whenComplete((_, thrown) -> {
+                            if (thrown != null && Futures.cause(thrown) instanceof FailureException failed) {
+                                onFailed(failed.failure());
+                            }
+                        });
                     }))
                     .thenCompose(result -> respond(result, effects.of(result)));
+        }
+
+        /** Reports an error, unless the front end forwards the request because of it. */
+        public void onFailed(Failure failure) {
+            if (request.isKafka() || failure.reason() != ErrorReason.NOT_LEADER) {
+                target.onFailed(request, failure.reason());
+            }
         }
 
         private <T> CompletableFuture<T> respond(T result, @Nullable List<Effect> effects) {

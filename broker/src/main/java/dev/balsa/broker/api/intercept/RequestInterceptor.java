@@ -51,6 +51,12 @@ public interface RequestInterceptor {
      */
     CompletableFuture<RequestAction> onResponse(InterceptedRequest request, List<Effect> effects);
 
+    /**
+     * Called if the broker has failed a request to a coordinator as a whole, or a partition of a fetch. An error that
+     * the interceptor has injected is not reported.
+     */
+    void onFailed(InterceptedRequest request, ErrorReason reason);
+
     /** Called after {@link #onResponse} if the client had disconnected by the time the response could be sent. */
     void onUndelivered(InterceptedRequest request);
 }

@@ -101,6 +101,8 @@ final class ChildBroker implements BrokerRun {
                         .onResponse(message.request(), message.effects())
                         .thenAccept(reply);
             }
+            case FAILED ->
+                interceptor.onFailed(message.request(), message.action().reason());
             case UNDELIVERED -> interceptor.onUndelivered(message.request());
             case ACTION -> throw new IllegalStateException("only the parent sends actions");
         }

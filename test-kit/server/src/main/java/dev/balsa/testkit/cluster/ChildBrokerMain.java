@@ -11,6 +11,7 @@ import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.EmbeddedBroker;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.common.error.ErrorReason;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -58,6 +59,12 @@ public final class ChildBrokerMain implements RequestInterceptor {
     @Override
     public CompletableFuture<RequestAction> onResponse(InterceptedRequest request, List<Effect> effects) {
         return ask(Pipe.Message.of(Pipe.Kind.RESPONSE, request, List.of(), effects));
+    }
+
+    @Override
+    public void onFailed(InterceptedRequest request, ErrorReason reason) {
+        var error = new RequestAction(RequestAction.Kind.FAIL, reason, "", "");
+        pipe.send(new Pipe.Message(Pipe.Kind.FAILED, request, List.of(), List.of(), error));
     }
 
     @Override

@@ -12,6 +12,8 @@ import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DescribeGroupRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.DescribeQueueRequest;
+import dev.balsa.proto.v1.DescribeTransactionRequest;
+import dev.balsa.proto.v1.DescribeTransactionResponse;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.GroupMember;
@@ -26,8 +28,8 @@ import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.QueuePartition;
 import dev.balsa.proto.v1.QueueServiceGrpc;
-import dev.balsa.proto.v1.TopicMetadata;
 import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.proto.v1.TransactionDescription;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.testkit.json.Arguments;
@@ -40,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -202,22 +203,17 @@ public final class Groups {
         Set<String> names = new TreeSet<>(named);
         if (named.isEmpty()) {
             committed.keySet().forEach(partition -> names.add(partition.getTopic()));
-            for (GroupMember member : group.getMembersList()) {
-                names.addAll(member.getSubscription().getTopicsList());
-                member.getAssignedList().forEach(assigned -> names.add(assigned.getTopic()));
-            }
+            names.addAll(subscriptions(group));
         }
         String subject = "group " + Arguments.quoted(group.getGroup());
         if (names.isEmpty()) {
             return subject + " has neither members nor offsets; start its consumer";
         }
         for (String topic : names) {
-            int partitions = topology.findTopic(topic)
-                    .map(TopicMetadata::getPartitionsCount)
-                    .orElse(0);
+            int partitions = topics.partitions(topic);
             for (int partition = 0; partition < partitions; partition++) {
                 long offset = committed.getOrDefault(Topics.target(topic, partition), -1L);
-                if (hasRecordFrom(topic, partition, offset)) {
+                if (topics.hasRecord(topic, partition, offset, topics.end(topic, partition, true))) {
                     return subject + " has committed " + (offset < 0 ? "no offset" : "offset " + offset) + " for "
                             + topic + "-" + partition + ", which ends at " + topics.end(topic, partition, false)
                             + "; its members are " + members(group)
@@ -228,16 +224,22 @@ public final class Groups {
         return "";
     }
 
-    private boolean hasRecordFrom(String topic, int partition, long offset) {
-        AtomicBoolean isFound = new AtomicBoolean();
-        long end = topics.end(topic, partition, true);
-        if (offset < end) {
-            topics.read(topic, partition, Math.max(offset, topics.start(topic, partition)), end, true, (_, _) -> {
-                isFound.set(true);
-                return false;
-            });
+    /** The topics that the members subscribe to or are assigned. */
+    public static Set<String> subscriptions(DescribeGroupResponse group) {
+        Set<String> names = new TreeSet<>();
+        for (GroupMember member : group.getMembersList()) {
+            names.addAll(member.getSubscription().getTopicsList());
+            member.getAssignedList().forEach(assigned -> names.add(assigned.getTopic()));
         }
-        return isFound.get();
+        return names;
+    }
+
+    /** The consumer groups that have members. */
+    public List<DescribeGroupResponse> withMembers() {
+        return names().stream()
+                .flatMap(name -> find(name).stream())
+                .filter(group -> group.getMembersCount() > 0)
+                .toList();
     }
 
     /** Whether no rebalance is in progress, and some member has partitions. */
@@ -319,6 +321,20 @@ public final class Groups {
             after = page.getNextStartAfter();
         } while (!after.isEmpty());
         return ids;
+    }
+
+    public List<TransactionDescription> openTransactions() {
+        return transactionalIds(List.of(TransactionState.TRANSACTION_STATE_ONGOING)).stream()
+                .flatMap(id -> rpc
+                        .callUnless(
+                                ErrorReason.UNKNOWN_TRANSACTIONAL_ID,
+                                TransactionServiceGrpc.getDescribeTransactionMethod(),
+                                DescribeTransactionRequest.newBuilder()
+                                        .setTransactionalId(id)
+                                        .build())
+                        .stream())
+                .map(DescribeTransactionResponse::getTransaction)
+                .toList();
     }
 
     /** Returns whether the id had an open transaction. */

@@ -42,6 +42,8 @@ final class Pipe {
     enum Kind {
         REQUEST,
         RESPONSE,
+        /** The reason is that of the message's action. */
+        FAILED,
         UNDELIVERED,
         ACTION
     }

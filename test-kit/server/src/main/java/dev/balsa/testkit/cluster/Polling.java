@@ -45,7 +45,8 @@ public final class Polling {
         return new ControlException(ControlException.Code.TIMEOUT, "after " + timeout.toMillis() + " ms, " + message);
     }
 
-    private static <T> Optional<T> within(Duration timeout, Supplier<Optional<T>> attempt) {
+    /** Repeats an attempt until it returns a value or the time is up. */
+    public static <T> Optional<T> within(Duration timeout, Supplier<Optional<T>> attempt) {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         for (long pauseNanos = MIN_PAUSE_NANOS; ; pauseNanos = Math.min(MAX_PAUSE_NANOS, pauseNanos * 5 / 4)) {
             Optional<T> result = attempt.get();

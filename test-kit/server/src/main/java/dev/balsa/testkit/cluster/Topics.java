@@ -26,17 +26,19 @@ import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProducerSequence;
 import dev.balsa.proto.v1.RecordFormat;
+import dev.balsa.proto.v1.RecordHeader;
+import dev.balsa.proto.v1.TopicMetadata;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** Creates, writes, reads and deletes the topics of a test cluster. Blocking and thread-safe. */
@@ -44,7 +46,23 @@ public final class Topics {
     private static final int BATCH_BYTES = 256 << 10;
 
     /** One record to write. A partition of -1 is chosen by the key, or in turn. */
-    public record Input(@Nullable String key, @Nullable String value, int partition) {}
+    public record Input(
+            @Nullable ByteString key, @Nullable ByteString value, List<RecordHeader> headers, int partition) {
+        /** Encodes the texts in UTF-8. */
+        public static Input of(
+                @Nullable String key, @Nullable String value, Map<String, String> headers, int partition) {
+            return new Input(
+                    key == null ? null : ByteString.copyFromUtf8(key),
+                    value == null ? null : ByteString.copyFromUtf8(value),
+                    headers.entrySet().stream()
+                            .map(header -> RecordHeader.newBuilder()
+                                    .setKey(header.getKey())
+                                    .setValue(ByteString.copyFromUtf8(header.getValue()))
+                                    .build())
+                            .toList(),
+                    partition);
+        }
+    }
 
     /** Receives records in offset order. Their buffers are valid only during the call. */
     public interface Visitor {
@@ -82,6 +100,11 @@ public final class Topics {
                 GetTopicRequest.newBuilder().setName(name).build());
     }
 
+    /** Returns 0 if there is no such topic. */
+    public int partitions(String name) {
+        return topology.findTopic(name).map(TopicMetadata::getPartitionsCount).orElse(0);
+    }
+
     public List<String> names() {
         List<String> names = new ArrayList<>();
         String token = "";
@@ -115,7 +138,7 @@ public final class Topics {
             if (partition < 0) {
                 partition = input.key() == null
                         ? unkeyed++ % partitions
-                        : Murmur2.partition(input.key().getBytes(StandardCharsets.UTF_8), partitions);
+                        : Murmur2.partition(input.key().toByteArray(), partitions);
             } else if (partition >= partitions) {
                 throw ControlException.notFound("topic " + Arguments.quoted(topic) + " has no partition " + partition
                         + "; use 0 to " + (partitions - 1));
@@ -139,10 +162,11 @@ public final class Topics {
                 var record = write.getRecordsBuilder()
                         .addRecordsBuilder()
                         .setHasKey(input.key() != null)
-                        .setKey(ByteString.copyFromUtf8(Objects.requireNonNullElse(input.key(), "")))
+                        .setKey(Objects.requireNonNullElse(input.key(), ByteString.EMPTY))
                         .setNullValue(input.value() == null)
-                        .setValue(ByteString.copyFromUtf8(Objects.requireNonNullElse(input.value(), "")));
-                bytes += 16 + record.getKey().size() + record.getValue().size();
+                        .setValue(Objects.requireNonNullElse(input.value(), ByteString.EMPTY))
+                        .addAllHeaders(input.headers());
+                bytes += 16 + record.build().getSerializedSize();
             }
             var _ = rpc.call(
                     ProduceServiceGrpc.getProduceMethod(),
@@ -208,6 +232,18 @@ public final class Topics {
             }
             offset = data.getNextOffset();
         }
+    }
+
+    /** Whether a {@code read_committed} consumer gets a record between the offset and {@code end}. */
+    public boolean hasRecord(String topic, int partition, long offset, long end) {
+        AtomicBoolean isFound = new AtomicBoolean();
+        if (offset < end) {
+            read(topic, partition, Math.max(offset, start(topic, partition)), end, true, (_, _) -> {
+                isFound.set(true);
+                return false;
+            });
+        }
+        return isFound.get();
     }
 
     private static boolean visit(RecordBatch batch, long start, long end, Visitor visitor)

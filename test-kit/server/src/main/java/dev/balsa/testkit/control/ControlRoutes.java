@@ -146,20 +146,21 @@ final class ControlRoutes {
 
     private static Topics.Input input(JsonElement element) {
         if (!element.isJsonObject()) {
-            return new Topics.Input(null, Arguments.scalar("records", element), -1);
+            return Topics.Input.of(null, Arguments.scalar("records", element), Map.of(), -1);
         }
-        Arguments record = Arguments.in("records", element).only("key", "value", "partition");
+        Arguments record = Arguments.in("records", element).only("key", "value", "headers", "partition");
         JsonElement key = record.raw("key");
         JsonElement value = record.raw("value");
-        return new Topics.Input(
+        return Topics.Input.of(
                 key == null ? null : Arguments.scalar("key", key),
                 value == null ? null : Arguments.scalar("value", value),
+                record.map("headers"),
                 record.number("partition", 0, Integer.MAX_VALUE, -1));
     }
 
     private Object drain(Arguments fields) {
         fields.only("group", "topics", "timeout_ms");
-        kit.groups().drain(fields.text("group"), fields.texts("topics"), fields.timeout(WAIT_TIMEOUT));
+        kit.drain(fields.text("group"), fields.texts("topics"), fields.timeout(WAIT_TIMEOUT));
         return Map.of();
     }
 }

@@ -25,8 +25,12 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,7 +53,8 @@ public final class TestKit implements AutoCloseable {
             int partition,
             long offset,
             @Nullable String key,
-            @Nullable String value) {}
+            @Nullable String value,
+            Map<String, String> headers) {}
 
     private final ClusterOptions options;
     private final Janitor janitor;
@@ -139,6 +144,14 @@ public final class TestKit implements AutoCloseable {
         return groups;
     }
 
+    public Evidence evidence() {
+        return evidence;
+    }
+
+    public Checkers checkers() {
+        return checkers;
+    }
+
     private BrokerFaults faults() {
         return faults;
     }
@@ -176,9 +189,19 @@ public final class TestKit implements AutoCloseable {
         return checkers.check(expectations, rules.audit());
     }
 
-    /** Like {@link #check}, for a caller that knows whether its rules have hit. */
-    public Checkers.Result checkWithoutRules(Expectations expectations) {
-        return checkers.check(expectations, List.of());
+    /** As {@link Groups#drain}. A timeout also names the last error that a client has got. */
+    void drain(String group, List<String> named, Duration timeout) {
+        try {
+            groups.drain(group, named, timeout);
+        } catch (ControlException e) {
+            throw evidence.activity()
+                    .unrecoveredError()
+                    .filter(_ -> e.code() == ControlException.Code.TIMEOUT)
+                    .map(error -> new ControlException(
+                            e.code(),
+                            e.getMessage() + ". But " + error.text() + ", and no such request has succeeded since"))
+                    .orElse(e);
+        }
     }
 
     /** Returns the committed records of a topic, with keys and values decoded as UTF-8. */
@@ -194,8 +217,16 @@ public final class TestKit implements AutoCloseable {
                     topics.end(topic, partition, true),
                     true,
                     (record, _) -> {
+                        Map<String, String> headers = new LinkedHashMap<>();
+                        record.headers()
+                                .forEach(header -> headers.put(
+                                        header.key(), Objects.requireNonNullElse(text(header.value(), bytes), "")));
                         records.add(new StoredRecord(
-                                partition, record.offset(), text(record.key(), bytes), text(record.value(), bytes)));
+                                partition,
+                                record.offset(),
+                                text(record.key(), bytes),
+                                text(record.value(), bytes),
+                                headers));
                         if (records.size() > MAX_READ_RECORDS || bytes.get() > MAX_READ_BYTES) {
                             throw ControlException.conflict("topic " + Arguments.quoted(topic) + " has more than "
                                     + MAX_READ_RECORDS + " records or " + (MAX_READ_BYTES >> 20)

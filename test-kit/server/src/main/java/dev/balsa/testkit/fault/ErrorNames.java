@@ -1,7 +1,10 @@
 package dev.balsa.testkit.fault;
 
+import dev.balsa.broker.api.intercept.InterceptedRequest;
 import dev.balsa.broker.api.intercept.RequestAction;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.testkit.json.Arguments;
 import dev.balsa.testkit.json.ControlException;
 import java.util.Map;
@@ -61,6 +64,22 @@ final class ErrorNames {
                 .orElse(REASONS.getOrDefault(
                         rule.error(), isRetriable ? ErrorReason.COMMIT_TIMEOUT : ErrorReason.INTERNAL));
         return new RequestAction(RequestAction.Kind.FAIL, reason, "", rule.topic());
+    }
+
+    /** Returns the name under which the client of a request sees a broker's error. */
+    static String told(InterceptedRequest request, ErrorReason reason) {
+        if (!request.isKafka()) {
+            return reason.name();
+        }
+        Failure failure = Failure.of(reason, "");
+        Errors error = switch (request.operation()) {
+            case PRODUCE, METADATA, RECEIVE, ACKNOWLEDGE -> KafkaErrors.of(failure);
+            case FETCH -> KafkaErrors.read(failure);
+            case COMMIT, END_TRANSACTION -> KafkaErrors.coordinator(failure);
+            case JOIN -> KafkaErrors.join(failure);
+            case HEARTBEAT -> KafkaErrors.generation(failure);
+        };
+        return error.name();
     }
 
     private static Optional<Errors> kafka(String name) {

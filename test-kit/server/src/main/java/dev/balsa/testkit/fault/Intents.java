@@ -153,7 +153,11 @@ public final class Intents {
         int from = topology.leader(topic, partition).getLeaderId();
         int to = successor(
                 fields, from, topology.partition(topic, partition).getReplicasList(), topic + "-" + partition);
-        evidence.onFault("move_leader of " + topic + "-" + partition + " from broker " + from + " to " + to, false);
+        evidence.onFault(
+                "move_leader of " + topic + "-" + partition + " from broker " + from + " to " + to,
+                false,
+                "",
+                List.of(topic));
         var request = TransferLeadershipRequest.newBuilder()
                 .setTarget(Topics.target(topic, partition))
                 .setToBroker(to)

@@ -120,7 +120,7 @@ public record Rule(
     }
 
     /** Fails all writes and reads of a topic, as if it had no leaders. */
-    static Rule unavailable(String topic) {
+    public static Rule unavailable(String topic) {
         return new Rule(
                 Set.of(Operation.PRODUCE, Operation.FETCH, Operation.RECEIVE, Operation.ACKNOWLEDGE),
                 topic,

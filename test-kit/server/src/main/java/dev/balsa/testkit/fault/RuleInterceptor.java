@@ -6,6 +6,7 @@ import dev.balsa.broker.api.intercept.RequestAction;
 import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Batch;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.testkit.cluster.BrokerRpc;
 import dev.balsa.testkit.verdict.Evidence;
 import java.util.List;
@@ -40,6 +41,8 @@ public final class RuleInterceptor implements RequestInterceptor {
     private final long run;
     /** The produce requests whose response a test has held. */
     private final Set<Long> held = ConcurrentHashMap.newKeySet();
+    /** The produce requests that a rule has failed before their effect, until their response. */
+    private final Set<Long> injected = ConcurrentHashMap.newKeySet();
 
     /** @param run differs for each start of a broker */
     public RuleInterceptor(Shared shared, int broker, long run) {
@@ -51,6 +54,7 @@ public final class RuleInterceptor implements RequestInterceptor {
     @Override
     public CompletableFuture<RequestAction> onRequest(InterceptedRequest request, List<Batch> batches) {
         return onThread(() -> {
+            shared.evidence().activity().onRequest(request);
             if (request.operation() == Operation.PRODUCE) {
                 shared.evidence().onProduce(key(request), request, batches);
             }
@@ -75,9 +79,18 @@ public final class RuleInterceptor implements RequestInterceptor {
                             .filter(effect -> effect.error().isEmpty())
                             .map(Effect::topic)
                             .toList();
-            Hit hit = effects.isEmpty() || !succeeded.isEmpty()
-                    ? match(request, succeeded, List.of(), true).orElse(null)
-                    : null;
+            boolean hasSucceeded = effects.isEmpty() || !succeeded.isEmpty();
+            if (hasSucceeded) {
+                evidence.activity().onSuccess(request);
+            }
+            Hit hit = hasSucceeded ? match(request, succeeded, List.of(), true).orElse(null) : null;
+            // An injected error has been recorded under the name that the rule gives it.
+            if (!injected.remove(request.id())) {
+                effects.stream()
+                        .flatMap(effect -> effect.error().stream())
+                        .findFirst()
+                        .ifPresent(reason -> evidence.onError(key(request), request, ErrorNames.told(request, reason)));
+            }
             String rule = hit == null ? "" : hit.rule().description();
             evidence.onCoordinated(request, effects, rule);
             if (hit == null) {
@@ -98,6 +111,14 @@ public final class RuleInterceptor implements RequestInterceptor {
     }
 
     @Override
+    public void onFailed(InterceptedRequest request, ErrorReason reason) {
+        var _ = onThread(() -> {
+            shared.evidence().onError(key(request), request, ErrorNames.told(request, reason));
+            return CompletableFuture.completedFuture(RequestAction.PROCEED);
+        });
+    }
+
+    @Override
     public void onUndelivered(InterceptedRequest request) {
         var _ = onThread(() -> {
             shared.evidence().onUndelivered(key(request), held.remove(request.id()));
@@ -106,6 +127,14 @@ public final class RuleInterceptor implements RequestInterceptor {
     }
 
     private RequestAction record(InterceptedRequest request, Rule rule, RequestAction action) {
+        if (action.kind() == RequestAction.Kind.FAIL || action.kind() == RequestAction.Kind.DISCONNECT) {
+            shared.evidence().onError(key(request), request, rule.error());
+            if (action.kind() == RequestAction.Kind.FAIL
+                    && request.operation() == Operation.PRODUCE
+                    && !rule.isApplied()) {
+                injected.add(request.id());
+            }
+        }
         shared.evidence()
                 .onIntercepted(
                         key(request), action, rule.error(), rule.description(), rule.action() == Rule.Action.HOLD);
@@ -126,7 +155,11 @@ public final class RuleInterceptor implements RequestInterceptor {
                 shared.evidence()
                         .onFault(
                                 rule.rule().description() + " hit " + Evidence.client(request) + " at broker " + broker,
-                                disturbsCommits);
+                                disturbsCommits,
+                                Evidence.client(request),
+                                rule.rule().topic().isEmpty()
+                                        ? topics
+                                        : List.of(rule.rule().topic()));
             }
             return new Hit(rule.rule(), decide(rule, request, batches));
         });

@@ -26,7 +26,6 @@ public final class Rules {
     /** By operation, a description of the requests that clients have sent, to explain a rule that never hit. */
     private final Map<Operation, Set<String>> seen = new EnumMap<>(Operation.class);
 
-    private final Map<Operation, Integer> successes = new EnumMap<>(Operation.class);
     private int lastId;
 
     public synchronized ActiveRule add(Rule rule) {
@@ -51,11 +50,6 @@ public final class Rules {
         return List.copyOf(rules.values());
     }
 
-    /** The number of requests that have taken effect. A fetch counts if it has returned records. */
-    public synchronized int successes(Operation operation) {
-        return successes.getOrDefault(operation, 0);
-    }
-
     /**
      * Lets the oldest rule that hits the request decide.
      *
@@ -68,9 +62,6 @@ public final class Rules {
             List<String> topics,
             boolean isApplied,
             Function<ActiveRule, T> decide) {
-        if (isApplied) {
-            successes.merge(request.operation(), 1, Integer::sum);
-        }
         Set<String> descriptions = seen.computeIfAbsent(request.operation(), _ -> new LinkedHashSet<>());
         if (descriptions.size() < MAX_SEEN) {
             descriptions.add(describe(request));
@@ -157,7 +148,6 @@ public final class Rules {
             removed = all();
             rules.clear();
             seen.clear();
-            successes.clear();
         }
         removed.forEach(ActiveRule::discard);
     }

@@ -10,6 +10,7 @@ import dev.balsa.testkit.cluster.Topology;
 import dev.balsa.testkit.json.ControlException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,16 @@ public final class Checkers {
         this.groups = groups;
     }
 
-    /** @param others findings about the test itself */
+    /** Returns a checker for one wait until the readers have caught up. */
+    public ProgressChecker progress(ProgressChecker.Scope scope) {
+        return new ProgressChecker(evidence, new Backlogs(evidence, topics, groups), scope);
+    }
+
+    /**
+     * Blocks while a group that the expectations name catches up, and for their stall timeout if it does not.
+     *
+     * @param others findings that the caller has made
+     */
     public Result check(Expectations expectations, List<Finding> others) {
         // Before the logs are read, so that they hold everything that the evidence calls acknowledged.
         Evidence.Snapshot seen = evidence.settle();
@@ -49,7 +59,7 @@ public final class Checkers {
                     "the test has more than " + Evidence.MAX_ITEMS + " records and requests, so nothing was checked",
                     "",
                     "write fewer records between two resets"));
-            return new Result(Verdict.of(all, 0), seen.events());
+            return new Result(Verdict.of(all, Set.of(), 0, 0), seen.events());
         }
         boolean hasTransactions = seen.attempts().stream()
                 .anyMatch(attempt -> !attempt.transactionalId().isEmpty());
@@ -59,32 +69,81 @@ public final class Checkers {
                 .distinct()
                 .filter(existing::contains)
                 .forEach(name -> topics.describe(name)
-                        .ifPresent(topic -> logs.put(name, TopicLog.read(topics, topic, hasTransactions))));
+                        .ifPresent(topic ->
+                                logs.put(name, TopicLog.read(topics, topic, expectations.id(), hasTransactions))));
         Findings findings = new Findings();
         checkWrites(seen, logs, expectations, findings);
         List<Expectations.Name> processed = expectations.processed();
-        if (processed != null) {
-            String group = expectations.group().isEmpty() ? onlyGroup() : expectations.group();
-            if (groups.shareGroups().contains(group)) {
-                List<Queue> queues = groups.queues(group);
-                List<TopicLog> read = queues.stream()
-                        .flatMap(queue -> Stream.ofNullable(logs.get(queue.getTopic())))
-                        .toList();
-                new CommitChecker(seen, group, read, processed, findings)
-                        .checkQueues(
-                                queues,
-                                expectations.isExactlyOnce()
-                                        ? CommitChecker.Repetition.FORBIDDEN
-                                        : CommitChecker.Repetition.ALLOWED);
-            } else {
-                checkCommits(seen, logs, groups.await(group, Duration.ZERO), expectations, processed, findings);
+        String group =
+                processed == null ? expectations.group() : processingGroup(expectations.group(), expectations.inputs());
+        int repeats = processed == null ? 0 : checkProcessed(seen, logs, group, expectations, processed, findings);
+        // Only now, since the group may commit records meanwhile that are too new to be in the expectations.
+        Duration stallTimeout = expectations.stallTimeout();
+        if (stallTimeout != null && !group.isEmpty()) {
+            if (!groups.shareGroups().contains(group)) {
+                var _ = groups.await(group, Duration.ZERO);
             }
+            all.addAll(
+                    0,
+                    progress(ProgressChecker.Scope.ofGroup(group, expectations, stallTimeout))
+                            .await());
+            seen = evidence.settle();
         }
         all.addAll(0, findings.toList());
+        long records = logs.values().stream().flatMap(TopicLog::records).count();
+        return new Result(Verdict.of(all, expectations.allowed(), repeats, records), seen.events());
+    }
+
+    /** Returns the events without a finding, for a test that could not be checked. */
+    public Result timelineOnly() {
         return new Result(
-                Verdict.of(
-                        all, logs.values().stream().flatMap(TopicLog::records).count()),
-                seen.events());
+                Verdict.of(List.of(), Set.of(), 0, 0), evidence.settle().events());
+    }
+
+    /** Returns the number of repeats. */
+    private int checkProcessed(
+            Evidence.Snapshot seen,
+            Map<String, TopicLog> logs,
+            String group,
+            Expectations expectations,
+            List<Expectations.Name> processed,
+            Findings findings) {
+        CommitChecker.Repetition repetition =
+                expectations.isExactlyOnce() ? CommitChecker.Repetition.FORBIDDEN : CommitChecker.Repetition.ALLOWED;
+        CommitChecker checker;
+        if (group.isEmpty()) {
+            checker = new CommitChecker(seen, group, select(logs, expectations.inputs().stream()), processed, findings);
+            checker.check(Map.of(), repetition);
+        } else if (groups.shareGroups().contains(group)) {
+            List<Queue> queues = groups.queues(group);
+            checker = new CommitChecker(
+                    seen, group, select(logs, queues.stream().map(Queue::getTopic)), processed, findings);
+            checker.checkQueues(queues, repetition);
+        } else {
+            boolean mustNotRepeat =
+                    !expectations.isExactlyOnce() && isOnlyRebalanced(seen, groups.await(group, Duration.ZERO));
+            Map<TopicPartition, Long> committed = groups.committed(group);
+            Stream<String> read = Stream.concat(
+                    committed.keySet().stream().map(TopicPartition::getTopic),
+                    seen.consumption().topicsOf(group).stream());
+            checker = new CommitChecker(seen, group, select(logs, read), processed, findings);
+            checker.check(committed, mustNotRepeat ? CommitChecker.Repetition.AFTER_REBALANCE : repetition);
+        }
+        return checker.repeats();
+    }
+
+    private static List<TopicLog> select(Map<String, TopicLog> logs, Stream<String> names) {
+        return names.distinct()
+                .sorted()
+                .flatMap(name -> Stream.ofNullable(logs.get(name)))
+                .toList();
+    }
+
+    private static boolean isOnlyRebalanced(Evidence.Snapshot seen, DescribeGroupResponse group) {
+        boolean hasCrashed = group.getHistoryList().stream()
+                .flatMap(rebalance -> rebalance.getEventsList().stream())
+                .anyMatch(event -> CRASHES.contains(event.getCause()));
+        return !hasCrashed && !seen.consumption().hasDisturbedCommits && group.getHistoryCount() > 1;
     }
 
     private static void checkWrites(
@@ -98,10 +157,12 @@ public final class Checkers {
         for (TopicLog log : logs.values()) {
             writes.add(new WriteChecker(seen, log, findings));
             writes.getLast().check();
+            new OrderChecker(seen, log, findings).check(writes.getLast().sends());
             if (expectations.uniqueKeys().contains(log.name())) {
                 writes.getLast().checkUniqueKeys();
             }
         }
+        new AbortedOutputChecker(seen, logs.values(), findings).check();
         var errors = new SendErrorChecker(seen, logs.values(), writes, findings);
         List<String> sent = expectations.sent();
         if (sent == null) {
@@ -111,42 +172,32 @@ public final class Checkers {
         }
     }
 
-    private void checkCommits(
-            Evidence.Snapshot seen,
-            Map<String, TopicLog> logs,
-            DescribeGroupResponse group,
-            Expectations expectations,
-            List<Expectations.Name> processed,
-            Findings findings) {
-        Map<TopicPartition, Long> committed = groups.committed(group.getGroup());
-        List<TopicLog> read = Stream.concat(
-                        committed.keySet().stream().map(TopicPartition::getTopic),
-                        seen.consumption().firstFetched.keySet().stream()
-                                .filter(key -> key.group().equals(group.getGroup()))
-                                .map(Consumption.GroupPartition::topic))
-                .distinct()
-                .sorted()
-                .flatMap(name -> Stream.ofNullable(logs.get(name)))
-                .toList();
-        boolean hasCrashed = group.getHistoryList().stream()
-                .flatMap(rebalance -> rebalance.getEventsList().stream())
-                .anyMatch(event -> CRASHES.contains(event.getCause()));
-        boolean isOnlyRebalanced =
-                !hasCrashed && !seen.consumption().hasDisturbedCommits && group.getHistoryCount() > 1;
-        CommitChecker.Repetition repetition = expectations.isExactlyOnce()
-                ? CommitChecker.Repetition.FORBIDDEN
-                : isOnlyRebalanced ? CommitChecker.Repetition.AFTER_REBALANCE : CommitChecker.Repetition.ALLOWED;
-        new CommitChecker(seen, group.getGroup(), read, processed, findings).check(committed, repetition);
-    }
-
-    private String onlyGroup() {
-        List<String> names = groups.allNames();
-        if (names.size() != 1) {
-            throw ControlException.invalid(
-                    names.isEmpty()
-                            ? "\"processed\" is compared with the offsets of a group, but there is none; start the consumer first"
-                            : "there are groups " + names + "; say in \"group\" which one has processed the records");
+    /**
+     * Returns the group that has processed the records, or an empty string if the inputs are read without a group.
+     *
+     * @param named the group that the test names, or empty
+     * @param inputs the topics that the test kit feeds
+     * @throws ControlException if that is not clear
+     */
+    public String processingGroup(String named, List<String> inputs) {
+        if (!named.isEmpty()) {
+            return named;
         }
-        return names.getFirst();
+        List<String> names = groups.allNames();
+        List<String> readers = evidence.consumption(seen -> names.stream()
+                .filter(name -> !seen.isReplaced(name) && !Collections.disjoint(seen.topicsOf(name), inputs))
+                .toList());
+        List<String> candidates = readers.isEmpty() ? names : readers;
+        if (candidates.isEmpty() && !inputs.isEmpty()) {
+            return "";
+        }
+        if (candidates.size() != 1) {
+            throw ControlException.invalid(
+                    candidates.isEmpty()
+                            ? "\"processed\" is compared with the offsets of a group, but there is none; start the consumer first"
+                            : "there are groups " + candidates
+                                    + "; say in \"group\" (--group) which one has processed the records");
+        }
+        return candidates.getFirst();
     }
 }

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
+import java.util.function.Function;
 
 /** Compares what a group has committed or finished with the records that its application has processed. */
 final class CommitChecker {
@@ -51,7 +51,7 @@ final class CommitChecker {
         boolean isAnyKnown = false;
         for (TopicLog log : logs) {
             for (Stored record : log.records().toList()) {
-                for (Name name : names(log, record)) {
+                for (Name name : record.names()) {
                     isAnyKnown |= processed.containsKey(name);
                     visible.merge(name, record.isVisible() ? 1 : 0, Integer::sum);
                 }
@@ -62,24 +62,24 @@ final class CommitChecker {
                         && logs.stream().noneMatch(log -> log.name().equals(key.topic())));
         if (!names.isEmpty() && !isAnyKnown && !hasDeletedTopic && logs.stream().noneMatch(TopicLog::isPruned)) {
             throw ControlException.invalid(
-                    "no entry of \"processed\" is the key, the value or the position of a record that group "
+                    "no entry of \"processed\" is the id, the key, the value or the position of a record that group "
                             + Arguments.quoted(group) + " has read from "
                             + logs.stream().map(TopicLog::name).toList()
-                            + "; pass whole keys or values, or objects with topic, partition and offset");
+                            + "; pass whole keys or values, or objects with topic, partition and offset, or name the field or"
+                            + " header that holds the ids in \"id\" (--id)");
         }
     }
 
-    private static List<Name> names(TopicLog log, Stored record) {
-        return Stream.<Name>of(
-                        new Expectations.Position(log.name(), record.partition(), record.offset()),
-                        new Expectations.Text(record.content().key()),
-                        new Expectations.Text(record.content().value()))
-                .distinct()
-                .toList();
+    /** The number of times that a record was processed again. */
+    int repeats() {
+        return processed.entrySet().stream()
+                .filter(each -> visible.getOrDefault(each.getKey(), 0) > 0 && !aborted.contains(each.getKey()))
+                .mapToInt(each -> Math.max(0, each.getValue() - visible.getOrDefault(each.getKey(), 0)))
+                .sum();
     }
 
     void check(Map<TopicPartition, Long> committed, Repetition repetition) {
-        compare(repetition, "isolation.level", (log, record) -> {
+        compare(repetition, ClientLibrary::readCommitted, (log, record) -> {
             long offset = committed.getOrDefault(Topics.target(log.name(), record.partition()), 0L);
             if (record.offset() < offset) {
                 reportSkipped(log, record, offset);
@@ -95,7 +95,7 @@ final class CommitChecker {
                 .forEach(queue -> queue.getPartitionsList()
                         .forEach(each -> starts.put(
                                 Topics.target(queue.getTopic(), each.getPartition()), each.getStartOffset())));
-        compare(repetition, "the group option share.isolation.level", (log, record) -> {
+        compare(repetition, _ -> "set the group option share.isolation.level=read_committed", (log, record) -> {
             Optional<Commit> accept = evidence.consumption().acceptance(key(log, record), record.offset());
             if (accept.isPresent()
                     || record.offset() < starts.getOrDefault(Topics.target(log.name(), record.partition()), 0L)) {
@@ -104,17 +104,20 @@ final class CommitChecker {
         });
     }
 
-    private void compare(Repetition repetition, String isolationOption, BiConsumer<TopicLog, Stored> onUnprocessed) {
+    private void compare(
+            Repetition repetition,
+            Function<ClientLibrary, String> isolation,
+            BiConsumer<TopicLog, Stored> onUnprocessed) {
         for (TopicLog log : logs) {
             boolean isReadOnce = evidence.consumption().replays.stream()
                     .noneMatch(replay -> replay.input().equals(log.name()));
             log.records()
                     .filter(record -> !record.isVisible())
-                    .forEach(record -> checkAborted(log, record, isReadOnce, isolationOption));
+                    .forEach(record -> checkAborted(log, record, isReadOnce, isolation));
         }
         for (TopicLog log : logs) {
             log.records().filter(Stored::isVisible).forEach(record -> {
-                List<Name> names = names(log, record);
+                List<Name> names = record.names();
                 if (names.stream().noneMatch(processed::containsKey)) {
                     onUnprocessed.accept(log, record);
                 } else if (repetition != Repetition.ALLOWED
@@ -130,11 +133,12 @@ final class CommitChecker {
     }
 
     /** A producer usually repeats an aborted record. Reading that copy twice would explain the surplus too. */
-    private void checkAborted(TopicLog log, Stored record, boolean isReadOnce, String isolationOption) {
+    private void checkAborted(
+            TopicLog log, Stored record, boolean isReadOnce, Function<ClientLibrary, String> isolation) {
         boolean isFetchedOnce = isReadOnce
                 && evidence.consumption().firstFetched.getOrDefault(key(log, record), Long.MAX_VALUE)
                         <= record.offset();
-        List<Name> names = names(log, record).stream()
+        List<Name> names = record.names().stream()
                 .filter(name -> hasSurplus(name) && (isFetchedOnce || visible.getOrDefault(name, 0) == 0))
                 .toList();
         aborted.addAll(names);
@@ -145,8 +149,8 @@ final class CommitChecker {
                     log.name(),
                     () -> new Details(
                             describe(log, record) + " was processed, although its transaction has not committed",
-                            evidence.faultBefore(Integer.MAX_VALUE, ""),
-                            "set " + isolationOption + "=read_committed",
+                            evidence.faultBefore(Integer.MAX_VALUE, client(log, record), log.name()),
+                            isolation.apply(library(log, record)),
                             List.of()));
         }
     }
@@ -159,12 +163,12 @@ final class CommitChecker {
             return new Details(
                     "group " + Arguments.quoted(group) + " has committed offset " + committed + ", but never processed "
                             + describe(log, record),
-                    evidence.faultBefore(
-                            Integer.MAX_VALUE, commit.map(Commit::fault).orElse("")),
+                    faultOf(commit, log, record),
                     wasFetched
-                            ? "commit an offset only after its records are processed, and turn off enable.auto.commit if"
-                                    + " they are processed in the background"
-                            : "the group started after this record; set auto.offset.reset=earliest",
+                            ? "commit an offset only after its records are processed; if they are processed in the"
+                                    + " background, " + library(log, record).manualCommits()
+                            : "the group started after this record; "
+                                    + library(log, record).startAtEarliest(),
                     commit.map(Commit::event).stream().toList());
         });
     }
@@ -178,8 +182,7 @@ final class CommitChecker {
                         "group " + Arguments.quoted(group) + " has "
                                 + (accept.isPresent() ? "accepted " : "dropped or skipped ") + describe(log, record)
                                 + ", but never processed it",
-                        evidence.faultBefore(
-                                Integer.MAX_VALUE, accept.map(Commit::fault).orElse("")),
+                        faultOf(accept, log, record),
                         accept.isPresent()
                                 ? "accept a record only after its result is stored, and release it if that fails"
                                 : "set the group options errors.deadletterqueue.topic.name, for records that fail, and"
@@ -190,17 +193,42 @@ final class CommitChecker {
     private void reportRepeated(TopicLog log, Stored record, Repetition repetition) {
         findings.add(Kind.PROCESSED_TWICE, client(log, record), log.name(), () -> {
             Optional<Consumption.Replay> replay = evidence.consumption().replays.stream()
-                    .filter(each -> each.input().equals(log.name()))
+                    .filter(each -> key(log, record).equals(each.source()) && each.offset() <= record.offset())
                     .findFirst();
             return new Details(
                     describe(log, record) + " was processed more than once"
                             + replay.map(each -> ": " + each.description()).orElse(""),
-                    evidence.faultBefore(replay.map(Consumption.Replay::event).orElse(Integer.MAX_VALUE), ""),
-                    repetition == Repetition.AFTER_REBALANCE
-                            ? "commit the processed offsets when partitions are revoked (onPartitionsRevoked, on_revoke)"
-                            : "store the offset together with the result, or make processing idempotent",
+                    evidence.faultBefore(
+                            replay.map(Consumption.Replay::event).orElse(Integer.MAX_VALUE),
+                            client(log, record),
+                            log.name()),
+                    remedyForRepeat(repetition, replay, library(log, record)),
                     replay.map(each -> List.of(each.since(), each.event())).orElse(List.of()));
         });
+    }
+
+    private String remedyForRepeat(Repetition repetition, Optional<Consumption.Replay> replay, ClientLibrary library) {
+        Consumption consumption = evidence.consumption();
+        if (replay.isPresent() && consumption.commitsOneTooLow(group)) {
+            return ProgressChecker.COMMIT_NEXT_OFFSET;
+        }
+        boolean wasUncommitted = replay.filter(
+                        each -> consumption.commits.getOrDefault(each.source(), List.of()).stream()
+                                .noneMatch(commit -> commit.event() < each.event() && commit.offset() > each.offset()))
+                .isPresent();
+        return repetition == Repetition.AFTER_REBALANCE && wasUncommitted && consumption.lastFailedCommit < 0
+                ? library.commitOnRevocation()
+                : "store the offset together with the result, or make processing idempotent";
+    }
+
+    private String faultOf(Optional<Commit> commit, TopicLog log, Stored record) {
+        return commit.map(Commit::fault)
+                .filter(rule -> !rule.isEmpty())
+                .orElseGet(() -> evidence.faultBefore(Integer.MAX_VALUE, client(log, record), log.name()));
+    }
+
+    private ClientLibrary library(TopicLog log, Stored record) {
+        return evidence.library(client(log, record));
     }
 
     private Optional<Commit> commitPassing(TopicLog log, Stored record) {

@@ -2,16 +2,23 @@ package dev.balsa.testkit.verdict;
 
 import dev.balsa.broker.api.intercept.InterceptedRequest;
 import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.testkit.cluster.Topics;
 import dev.balsa.testkit.json.Arguments;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Tracks what consumers have fetched and committed. Not thread-safe. */
 final class Consumption {
@@ -22,9 +29,21 @@ final class Consumption {
      * A point at which an application may have repeated work.
      *
      * @param since the event at which it first got the input that it now gets again
-     * @param input the topic that is read again, or empty after a transaction whose outcome the client did not learn
+     * @param source what is read again, or null after a transaction whose outcome the client did not learn
+     * @param offset from which it is read again
      */
-    record Replay(int since, int event, String input, String description) {}
+    record Replay(int since, int event, @Nullable GroupPartition source, long offset, String description) {
+        /** The topic of the source, or an empty string. */
+        String input() {
+            return source == null ? "" : source.topic();
+        }
+    }
+
+    /** An offset that was committed in a transaction. */
+    record PendingOffset(GroupPartition partition, Commit commit) {}
+
+    /** The first and the last event at which a group was joined or committed for. */
+    private record Span(int first, int last) {}
 
     record GroupPartition(String group, String topic, int partition) {}
 
@@ -40,17 +59,103 @@ final class Consumption {
     final Map<GroupPartition, NavigableMap<Long, Commit>> accepted = new HashMap<>();
 
     final List<Replay> replays = new ArrayList<>();
-    /** The transactional ids that commit offsets within their transactions. */
-    final Set<String> atomicPipelines = new HashSet<>();
+    /** By transactional id, the offsets that it has committed within its transactions. */
+    private final Map<String, List<PendingOffset>> pendingOffsets = new HashMap<>();
+    /** By transactional id, the events at which it has committed or aborted. */
+    private final Map<String, NavigableSet<Integer>> transactionEnds = new HashMap<>();
+
+    /** The offset after the last record that any client has fetched. */
+    final Map<TopicPartition, Long> fetchedEnds = new HashMap<>();
+    /** The groups that have at some time committed everything that they had fetched from a partition. */
+    private final Set<String> caughtUp = new HashSet<>();
+    /** By group, the partitions and offsets of its commits that named the last fetched record instead of the next. */
+    private final Map<String, Set<List<Object>>> lowCommits = new HashMap<>();
+
+    private final Map<String, Span> spans = new HashMap<>();
+    final Set<String> joinedGroups = new HashSet<>();
 
     /** Whether a fault may have kept a live member from committing. */
     boolean hasDisturbedCommits;
 
-    void onMember(String client, String group) {
+    /** The event at which a client last got an error or no response for a commit, or -1. */
+    int lastFailedCommit = -1;
+
+    void onMember(int event, String client, String group) {
         groupOfClient.put(client, group);
+        joinedGroups.add(group);
+        onActive(event, group);
+    }
+
+    private void onActive(int event, String group) {
+        spans.merge(group, new Span(event, event), (earlier, _) -> new Span(earlier.first(), event));
+    }
+
+    /** The topics from which a group has fetched records. */
+    Set<String> topicsOf(String group) {
+        return firstFetched.keySet().stream()
+                .filter(key -> key.group().equals(group))
+                .map(GroupPartition::topic)
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether a later group has taken over its topics, as when an application makes up a group id at each start. */
+    boolean isReplaced(String group) {
+        Span span = spans.get(group);
+        return span != null
+                && spans.entrySet().stream()
+                        .anyMatch(other -> other.getValue().first() > span.last()
+                                && !Collections.disjoint(topicsOf(other.getKey()), topicsOf(group)));
+    }
+
+    /** The offset after the last record that the group has fetched, or -1. */
+    long fetchedEnd(GroupPartition key) {
+        NavigableMap<Long, Integer> delivered = deliveries.get(key);
+        return delivered == null ? -1 : delivered.lastKey();
+    }
+
+    /** @param group empty for any */
+    boolean hasCommitAfter(String group, int event) {
+        return commits.entrySet().stream()
+                .anyMatch(each -> (group.isEmpty() || each.getKey().group().equals(group))
+                        && each.getValue().getLast().event() > event);
+    }
+
+    /**
+     * Whether the group's commits name the last record instead of the next one. One such commit proves nothing if a
+     * fault may have prevented the next.
+     */
+    boolean commitsOneTooLow(String group) {
+        int count = lowCommits.getOrDefault(group, Set.of()).size();
+        return !caughtUp.contains(group) && count >= (hasDisturbedCommits ? 2 : 1);
+    }
+
+    void onTransactionEnd(String transactionalId, int event) {
+        transactionEnds.computeIfAbsent(transactionalId, _ -> new TreeSet<>()).add(event);
+    }
+
+    /** Whether the id commits offsets within its transactions. */
+    boolean isAtomic(String transactionalId) {
+        return pendingOffsets.containsKey(transactionalId);
+    }
+
+    /** Returns the offsets that were added to the transaction of a write after that write. */
+    List<PendingOffset> offsetsWith(Attempt attempt) {
+        Integer end = transactionEnds
+                .getOrDefault(attempt.transactionalId(), Collections.emptyNavigableSet())
+                .higher(attempt.event());
+        return pendingOffsets.getOrDefault(attempt.transactionalId(), List.of()).stream()
+                .filter(offset -> end != null
+                        && offset.commit().event() > attempt.event()
+                        && offset.commit().event() < end)
+                .toList();
+    }
+
+    boolean hasReplayAfter(int event) {
+        return !replays.isEmpty() && replays.getLast().event() > event;
     }
 
     void onFetched(int event, String client, Effect fetched) {
+        fetchedEnds.merge(Topics.target(fetched.topic(), fetched.partition()), fetched.endOffset(), Math::max);
         String group = groupOfClient.get(client);
         if (group == null) {
             return;
@@ -64,7 +169,8 @@ final class Consumption {
             replays.add(new Replay(
                     earlier.getValue(),
                     event,
-                    fetched.topic(),
+                    key,
+                    fetched.firstOffset(),
                     "group " + Arguments.quoted(group) + " read " + fetched.topic() + "-" + fetched.partition()
                             + " again from offset " + fetched.firstOffset()));
         }
@@ -74,12 +180,20 @@ final class Consumption {
     }
 
     void onCommitted(InterceptedRequest request, Commit commit, Effect effect) {
+        var key = new GroupPartition(request.group(), effect.topic(), effect.partition());
         if (request.transactionalId().isEmpty()) {
             groupOfClient.putIfAbsent(commit.client(), request.group());
         } else {
-            atomicPipelines.add(request.transactionalId());
+            pendingOffsets
+                    .computeIfAbsent(request.transactionalId(), _ -> new ArrayList<>())
+                    .add(new PendingOffset(key, commit));
         }
-        var key = new GroupPartition(request.group(), effect.topic(), effect.partition());
+        onActive(commit.event(), request.group());
+        if (commit.offset() == fetchedEnd(key)) {
+            caughtUp.add(request.group());
+        } else if (commit.offset() == fetchedEnd(key) - 1) {
+            lowCommits.computeIfAbsent(request.group(), _ -> new HashSet<>()).add(List.of(key, commit.offset()));
+        }
         lastReaders.putIfAbsent(key, commit.client());
         commits.computeIfAbsent(key, _ -> new ArrayList<>()).add(commit);
     }
@@ -97,6 +211,7 @@ final class Consumption {
                 .filter(range -> offset < range.offset());
     }
 
+    /** Copies what the checkers of the logs need. */
     Consumption copy() {
         Consumption copy = new Consumption();
         copy.firstFetched.putAll(firstFetched);
@@ -105,7 +220,12 @@ final class Consumption {
         copy.replays.addAll(replays);
         copy.lastReaders.putAll(lastReaders);
         copy.hasDisturbedCommits = hasDisturbedCommits;
-        copy.atomicPipelines.addAll(atomicPipelines);
+        copy.lastFailedCommit = lastFailedCommit;
+        pendingOffsets.forEach((id, each) -> copy.pendingOffsets.put(id, List.copyOf(each)));
+        transactionEnds.forEach((id, each) -> copy.transactionEnds.put(id, new TreeSet<>(each)));
+        copy.caughtUp.addAll(caughtUp);
+        lowCommits.forEach((group, each) -> copy.lowCommits.put(group, Set.copyOf(each)));
+        copy.spans.putAll(spans);
         return copy;
     }
 }

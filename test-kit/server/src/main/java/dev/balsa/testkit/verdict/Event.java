@@ -5,10 +5,11 @@ package dev.balsa.testkit.verdict;
  *
  * @param id increases with time
  * @param atMs since the last reset
- * @param actor a client, or {@link #FAULTS}
+ * @param actor a client, {@link #FAULTS} or {@link #PROGRAM}
  */
 public record Event(int id, long atMs, Kind kind, String actor, String text) {
     public static final String FAULTS = "faults";
+    public static final String PROGRAM = "program";
 
     public enum Kind {
         FAULT,
@@ -18,6 +19,8 @@ public record Event(int id, long atMs, Kind kind, String actor, String text) {
         /** The client got an error, or no response. */
         FAILED,
         FETCHED,
-        COORDINATED
+        COORDINATED,
+        /** A start or an exit of the program under test. */
+        PROCESS
     }
 }

@@ -21,9 +21,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,28 +45,57 @@ public final class Evidence {
     public record RequestKey(long brokerRun, long id) {}
 
     /**
+     * @param client the client that it has hit, or empty
+     * @param topics the topics that it has hit; a fault with neither concerns everything
+     */
+    record Fault(String description, String client, List<String> topics) {
+        boolean concerns(String otherClient, String topic) {
+            return (client.isEmpty() && topics.isEmpty())
+                    || (otherClient.isEmpty() && topic.isEmpty())
+                    || (!client.isEmpty() && client.equals(otherClient))
+                    || topics.contains(topic);
+        }
+    }
+
+    /**
      * An unchanging copy. An event's id is its index.
      *
-     * @param faults their descriptions by event id
+     * @param faults by event id
      */
     record Snapshot(
             List<Event> events,
-            NavigableMap<Integer, String> faults,
+            NavigableMap<Integer, Fault> faults,
             List<Attempt> attempts,
             Consumption consumption,
+            Map<String, ClientLibrary> libraries,
             boolean isComplete) {
-        /** Names the fault that is most likely to have caused something, or returns an empty string. */
-        String faultBefore(int event, String hitBy) {
-            Map.Entry<Integer, String> last = faults.lowerEntry(event);
-            return hitBy.isEmpty() && last != null ? last.getValue() : hitBy;
+        /** Names the last earlier fault that concerns the client or the topic, or returns an empty string. */
+        String faultBefore(int event, String client, String topic) {
+            return first(faults.headMap(event, false).descendingMap(), client, topic);
         }
 
-        /** Like {@link #faultBefore}, for a fault that may have struck while the request was in flight. */
+        /** Names the rule that hit the attempt, or else the fault that is most likely to have disturbed it. */
         String faultAround(Attempt attempt, int until) {
-            Map.Entry<Integer, String> next = faults.higherEntry(attempt.event());
-            return attempt.fault().isEmpty() && next != null && next.getKey() < until
-                    ? next.getValue()
-                    : faultBefore(attempt.event(), attempt.fault());
+            if (!attempt.fault().isEmpty()) {
+                return attempt.fault();
+            }
+            String inFlight = first(
+                    faults.subMap(attempt.event(), false, Math.max(until, attempt.event()), false),
+                    attempt.client(),
+                    attempt.topic());
+            return inFlight.isEmpty() ? faultBefore(attempt.event(), attempt.client(), attempt.topic()) : inFlight;
+        }
+
+        private static String first(Map<Integer, Fault> candidates, String client, String topic) {
+            return candidates.values().stream()
+                    .filter(fault -> fault.concerns(client, topic))
+                    .map(Fault::description)
+                    .findFirst()
+                    .orElse("");
+        }
+
+        ClientLibrary library(String client) {
+            return libraries.getOrDefault(client, ClientLibrary.UNKNOWN);
         }
     }
 
@@ -71,6 +103,9 @@ public final class Evidence {
     private final List<Attempt> attempts = new ArrayList<>();
     /** For each write of a produce request, its index in {@link #attempts}, or -1 if it has no records. */
     private final Map<RequestKey, int[]> writes = new HashMap<>();
+
+    private final NavigableMap<Integer, Fault> faults = new TreeMap<>();
+    private final Activity activity = new Activity();
 
     private Consumption consumption = new Consumption();
     private long startNanos = System.nanoTime();
@@ -80,6 +115,8 @@ public final class Evidence {
         events.clear();
         attempts.clear();
         writes.clear();
+        faults.clear();
+        activity.clear();
         consumption = new Consumption();
         startNanos = System.nanoTime();
         items = 0;
@@ -92,12 +129,76 @@ public final class Evidence {
         }
     }
 
-    /** @param disturbsCommits whether it may keep a consumer from committing, which excuses repeated processing */
-    public synchronized void onFault(String description, boolean disturbsCommits) {
+    /** Records a start or an exit of the program under test. */
+    public synchronized void onProcess(String description) {
+        if (admit(1)) {
+            add(Event.Kind.PROCESS, Event.PROGRAM, description);
+        }
+    }
+
+    /** Records a fault that concerns all clients and topics. */
+    public void onFault(String description, boolean disturbsCommits) {
+        onFault(description, disturbsCommits, "", List.of());
+    }
+
+    /**
+     * @param disturbsCommits whether it may keep a consumer from committing, which excuses repeated processing
+     * @param client the client that it has hit, or empty
+     */
+    public synchronized void onFault(String description, boolean disturbsCommits, String client, List<String> topics) {
         consumption.hasDisturbedCommits |= disturbsCommits;
         if (admit(1)) {
-            add(Event.Kind.FAULT, Event.FAULTS, description);
+            faults.put(add(Event.Kind.FAULT, Event.FAULTS, description), new Fault(description, client, topics));
         }
+    }
+
+    /**
+     * Records an error that a client gets.
+     *
+     * @param error its name, or empty for a lost connection
+     */
+    public synchronized void onError(RequestKey key, InterceptedRequest request, String error) {
+        if (request.clientId().equals(BrokerRpc.CLIENT_ID)) {
+            return;
+        }
+        String client = client(request);
+        String text = (error.isEmpty() ? "no response" : error) + " for its "
+                + Arguments.nameOf(request.operation()).replace('_', ' ') + " request";
+        if (request.operation() == Operation.PRODUCE) {
+            // Its attempt is on the timeline already.
+            firstAttempt(key).ifPresent(event -> activity.onError(event, client, request.operation(), text));
+        } else if (!activity.repeatsError(client, text) && admit(1)) {
+            activity.onError(add(Event.Kind.FAILED, client, "gets " + text), client, request.operation(), text);
+        }
+        if (request.operation() == Operation.COMMIT) {
+            consumption.lastFailedCommit = mark();
+        }
+    }
+
+    private OptionalInt firstAttempt(RequestKey key) {
+        return IntStream.of(writes.getOrDefault(key, new int[0]))
+                .filter(index -> index >= 0)
+                .map(index -> attempts.get(index).event())
+                .findFirst();
+    }
+
+    public Activity activity() {
+        return activity;
+    }
+
+    /** Returns the id of the latest event, or -1. */
+    public synchronized int mark() {
+        return events.size() - 1;
+    }
+
+    /** Returns the event id of the first fault, or -1. */
+    public synchronized int firstFault() {
+        return faults.isEmpty() ? -1 : faults.firstKey();
+    }
+
+    /** Runs a query, which must not block, on the current state of the consumers. */
+    synchronized <T> T consumption(Function<Consumption, T> query) {
+        return query.apply(consumption);
     }
 
     /** Records the arrival of a produce request. */
@@ -173,6 +274,9 @@ public final class Evidence {
             RequestKey key, InterceptedRequest request, List<Effect> effects, RequestAction action, String rule) {
         String client = client(request);
         boolean isSent = action.kind() != RequestAction.Kind.DISCONNECT && action.kind() != RequestAction.Kind.FAIL;
+        boolean isWork = rule.isEmpty()
+                && (effects.isEmpty()
+                        || effects.stream().anyMatch(effect -> effect.error().isEmpty()));
         switch (request.operation()) {
             case PRODUCE -> update(key, (index, attempt) -> told(attempt, effects.get(index), rule));
             case FETCH -> {
@@ -188,11 +292,13 @@ public final class Evidence {
                 if (admit(1)) {
                     String id = Arguments.quoted(request.transactionalId());
                     int event = add(Event.Kind.COORDINATED, client, "ends a transaction of " + id);
+                    consumption.onTransactionEnd(request.transactionalId(), event);
                     if (!isSent) {
                         consumption.replays.add(new Consumption.Replay(
                                 0,
                                 event,
-                                "",
+                                null,
+                                -1,
                                 "transactional id " + id + " did not learn that its transaction had ended"));
                     }
                 }
@@ -204,6 +310,9 @@ public final class Evidence {
             }
             case COMMIT, HEARTBEAT, JOIN, METADATA, ACKNOWLEDGE -> {}
         }
+        if (isWork) {
+            activity.onWork(firstAttempt(key).orElse(mark()), request);
+        }
     }
 
     /** Records the effect of a group request, which it has whatever becomes of the response. */
@@ -211,8 +320,9 @@ public final class Evidence {
         String client = client(request);
         String group = Arguments.quoted(request.group());
         if (request.operation() == Operation.JOIN && admit(1)) {
-            add(Event.Kind.COORDINATED, client, "joins group " + group);
-            consumption.onMember(client, request.group());
+            int event = add(Event.Kind.COORDINATED, client, "joins group " + group);
+            consumption.onMember(event, client, request.group());
+            activity.onJoin(event, client);
         }
         for (Effect effect : effects) {
             if (request.operation() == Operation.COMMIT && effect.error().isEmpty() && admit(1)) {
@@ -272,12 +382,13 @@ public final class Evidence {
     Snapshot settle() {
         Polling.holdsWithin(Duration.ofMillis(SETTLE_MS), this::isSettled);
         synchronized (this) {
-            NavigableMap<Integer, String> faults = new TreeMap<>();
-            events.stream()
-                    .filter(event -> event.kind() == Event.Kind.FAULT)
-                    .forEach(fault -> faults.put(fault.id(), fault.text()));
             return new Snapshot(
-                    List.copyOf(events), faults, List.copyOf(attempts), consumption.copy(), items <= MAX_ITEMS);
+                    List.copyOf(events),
+                    new TreeMap<>(faults),
+                    List.copyOf(attempts),
+                    consumption.copy(),
+                    activity.libraries(),
+                    items <= MAX_ITEMS);
         }
     }
 

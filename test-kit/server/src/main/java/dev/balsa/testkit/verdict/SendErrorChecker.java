@@ -22,6 +22,8 @@ final class SendErrorChecker {
     private final Set<Long> keys = new HashSet<>();
     private final Map<Long, Set<String>> topicsByValue = new HashMap<>();
     private final List<Send> abandoned;
+    /** The names of the records that a {@code read_committed} consumer gets. */
+    private final Set<Expectations.Name> names = new HashSet<>();
 
     SendErrorChecker(
             Evidence.Snapshot evidence, Collection<TopicLog> logs, List<WriteChecker> writes, Findings findings) {
@@ -29,6 +31,7 @@ final class SendErrorChecker {
         this.findings = findings;
         abandoned = writes.stream().flatMap(WriteChecker::abandoned).toList();
         for (TopicLog log : logs) {
+            log.records().filter(TopicLog.Stored::isVisible).forEach(record -> names.addAll(record.names()));
             log.copies().keySet().forEach(content -> add(content, log.name()));
             if (log.isPruned()) {
                 evidence.attempts().stream()
@@ -63,6 +66,7 @@ final class SendErrorChecker {
             if ((attempt.outcome() == Outcome.FAILED || attempt.outcome() == Outcome.NO_RESPONSE)
                     && attempt.transactionalId().isEmpty()
                     && !isElsewhere
+                    && !(evidence.consumption().hasReplayAfter(attempt.event()) && isKeyWrittenAfter(send))
                     && !evidence.faultAround(attempt, Integer.MAX_VALUE).isEmpty()) {
                 report(
                         send,
@@ -70,6 +74,17 @@ final class SendErrorChecker {
                         REMEDY + ". If the application has reported the failure, pass what it did send as \"sent\"");
             }
         }
+    }
+
+    /** An application that reads its input again may derive another value from it, such as one with the time. */
+    private boolean isKeyWrittenAfter(Send failed) {
+        long key = failed.record().content().key();
+        return evidence.attempts().reversed().stream()
+                .takeWhile(attempt -> attempt.event() > failed.attempt().event())
+                .filter(attempt -> attempt.isConfirmed()
+                        && attempt.topic().equals(failed.attempt().topic()))
+                .flatMap(attempt -> attempt.records().stream())
+                .anyMatch(record -> record.content().key() == key);
     }
 
     private boolean isWrittenAfter(Send failed, String topic) {
@@ -81,7 +96,7 @@ final class SendErrorChecker {
                 .anyMatch(record -> record.content().value() == value);
     }
 
-    /** @param sent keys or values that the application has reported as written */
+    /** @param sent ids, keys or values that the application has reported as written */
     void checkSent(List<String> sent) {
         Map<Long, Send> byHash = new HashMap<>();
         for (Send send : abandoned) {
@@ -90,7 +105,7 @@ final class SendErrorChecker {
         }
         for (String text : sent) {
             long hash = Content.hash(text);
-            if (keys.contains(hash) || topicsByValue.containsKey(hash)) {
+            if (keys.contains(hash) || topicsByValue.containsKey(hash) || names.contains(new Expectations.Text(hash))) {
                 continue;
             }
             Send send = byHash.get(hash);
@@ -103,8 +118,8 @@ final class SendErrorChecker {
                         "",
                         () -> new Details(
                                 "the application reported " + Arguments.quoted(text)
-                                        + " as sent, but no committed record has that key or value",
-                                evidence.faultBefore(Integer.MAX_VALUE, ""),
+                                        + " as sent, but no committed record has that id, key or value",
+                                evidence.faultBefore(Integer.MAX_VALUE, "", ""),
                                 REMEDY + "; flush the producer, or commit its transaction, before reporting success",
                                 List.of()));
             }

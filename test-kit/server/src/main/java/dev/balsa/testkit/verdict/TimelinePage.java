@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The HTML page of a verdict: its findings, a chart with one row per client, and the events. Self-contained. */
 public final class TimelinePage {
@@ -22,7 +23,17 @@ public final class TimelinePage {
     private static final int NEIGHBOURS = 10;
     private static final int TICKS = 5;
 
+    /**
+     * A run of {@code balsa test}, whose result also depends on the program.
+     *
+     * @param result as in the table
+     * @param command repeats the run
+     * @param output the end of the program's output
+     */
+    public record Run(String name, String result, boolean isFailed, String detail, String command, String output) {}
+
     private final Verdict verdict;
+    private final @Nullable Run run;
     private final int total;
     private final Set<Integer> cited = new HashSet<>();
     private final List<Event> shown;
@@ -30,18 +41,20 @@ public final class TimelinePage {
     private final long firstMs;
     private final long spanMs;
 
-    private TimelinePage(Checkers.Result result) {
+    private TimelinePage(Checkers.Result result, @Nullable Run run) {
+        this.run = run;
         verdict = result.verdict();
         List<Event> events = result.events();
         total = events.size();
-        verdict.findings().forEach(finding -> cited.addAll(finding.events()));
+        Stream.concat(verdict.findings().stream(), verdict.allowed().stream())
+                .forEach(finding -> cited.addAll(finding.events()));
         // A long test shows the evidence with its surroundings, then the faults, then its beginning.
         shown = Stream.of(
                         cited.stream()
                                 .flatMap(id -> IntStream.rangeClosed(id - NEIGHBOURS, id + NEIGHBOURS)
                                         .boxed()),
                         events.stream()
-                                .filter(event -> event.kind() == Event.Kind.FAULT)
+                                .filter(event -> event.kind() == Event.Kind.FAULT || event.kind() == Event.Kind.PROCESS)
                                 .map(Event::id),
                         events.stream().map(Event::id))
                 .flatMap(ids -> ids)
@@ -64,13 +77,31 @@ public final class TimelinePage {
     }
 
     public static String render(Checkers.Result result) {
+        return render(result, null);
+    }
+
+    public static String render(Checkers.Result result, @Nullable Run run) {
         StringOutput page = new StringOutput();
-        TemplateEngine.createPrecompiled(ContentType.Html).render("verdict.jte", new TimelinePage(result), page);
+        TemplateEngine.createPrecompiled(ContentType.Html).render("verdict.jte", new TimelinePage(result, run), page);
         return page.toString();
     }
 
     public Verdict verdict() {
         return verdict;
+    }
+
+    public @Nullable Run run() {
+        return run;
+    }
+
+    public boolean isFailed() {
+        return run == null ? !verdict.passed() : run.isFailed();
+    }
+
+    public String result() {
+        return run == null
+                ? (verdict.passed() ? "PASSED" : "FAILED")
+                : run.result().toUpperCase(Locale.ROOT);
     }
 
     public List<Event> events() {

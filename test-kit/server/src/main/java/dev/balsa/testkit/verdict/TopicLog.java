@@ -27,18 +27,28 @@ record TopicLog(
         boolean isPruned,
         List<Partition> partitions,
         Map<Content, List<Stored>> copies) {
-    /** @param isVisible false if its transaction is aborted or open */
-    record Stored(int partition, long offset, int leaderEpoch, Content content, String preview, boolean isVisible) {}
+    /**
+     * @param names by which a test can refer to it
+     * @param isVisible false if its transaction is aborted or open
+     */
+    record Stored(
+            int partition,
+            long offset,
+            int leaderEpoch,
+            Content content,
+            List<Expectations.Name> names,
+            String preview,
+            boolean isVisible) {}
 
     record Partition(long start, long end, NavigableMap<Long, Stored> records) {}
 
     /** @param hasTransactions whether any record may be invisible, which takes a second pass to find out */
-    static TopicLog read(Topics topics, GetTopicResponse topic, boolean hasTransactions) {
+    static TopicLog read(Topics topics, GetTopicResponse topic, RecordId id, boolean hasTransactions) {
         String name = topic.getTopic().getName();
         List<Partition> partitions = new ArrayList<>();
         Map<Content, List<Stored>> copies = new HashMap<>();
         for (int index = 0; index < topic.getTopic().getPartitionsCount(); index++) {
-            partitions.add(read(topics, name, index, hasTransactions));
+            partitions.add(read(topics, name, index, id, hasTransactions));
             partitions.getLast().records().values().stream()
                     .filter(Stored::isVisible)
                     .forEach(record -> copies.computeIfAbsent(record.content(), _ -> new ArrayList<>(1))
@@ -52,7 +62,7 @@ record TopicLog(
         return new TopicLog(name, topic.getTopic().getTopicId(), isCompacted, isPruned, partitions, copies);
     }
 
-    private static Partition read(Topics topics, String name, int partition, boolean hasTransactions) {
+    private static Partition read(Topics topics, String name, int partition, RecordId id, boolean hasTransactions) {
         long end = topics.end(name, partition, false);
         long start = end == 0 ? 0 : topics.start(name, partition);
         Set<Long> committed = new HashSet<>();
@@ -73,6 +83,7 @@ record TopicLog(
                             record.offset(),
                             batch.leaderEpoch(),
                             Content.of(record),
+                            id.names(name, partition, record),
                             Content.preview(record),
                             isVisible));
             return true;

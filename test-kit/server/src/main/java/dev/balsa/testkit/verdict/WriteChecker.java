@@ -7,6 +7,8 @@ import dev.balsa.testkit.verdict.Finding.Kind;
 import dev.balsa.testkit.verdict.Findings.Details;
 import dev.balsa.testkit.verdict.TopicLog.Stored;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -92,8 +94,9 @@ final class WriteChecker {
                     send.quoted() + " was acknowledged at " + partition + " offset "
                             + (attempt.baseOffset() + send.index())
                             + " as a retry, since its producer had used the same sequence number for another record",
-                    evidence.faultBefore(attempt.event(), attempt.fault()),
-                    "use a client library whose idempotent producer never reuses a sequence number after a failed send",
+                    evidence.faultAround(attempt, attempt.event()),
+                    evidence.library(attempt.client()).sendInTurn()
+                            + ", and replace the producer after a send has failed",
                     List.of(attempt.event()));
         }
         return new Details(
@@ -104,7 +107,7 @@ final class WriteChecker {
                 evidence.faultAround(attempt, Integer.MAX_VALUE),
                 attempt.acks() < 0
                         ? "none in the application: acks=all must not lose records, so please report this as a defect of Balsa"
-                        : "set acks=all; with acks=" + attempt.acks()
+                        : evidence.library(attempt.client()).acksAll() + "; with acks=" + attempt.acks()
                                 + " the producer continues before the record is replicated",
                 List.of(attempt.event()));
     }
@@ -187,11 +190,32 @@ final class WriteChecker {
                         + log.locate(log.copiesOf(first.record().content()))
                         + ": it was sent again after an attempt that had been written",
                 evidence.faultAround(first.attempt(), retry.attempt().event()),
-                first.attempt().isIdempotent()
-                        ? "leave retries to the producer and raise delivery.timeout.ms: idempotence does not cover a record that"
-                                + " the application sends again. If it must, use a transaction or deduplicate by a record id"
-                        : "set enable.idempotence=true and acks=all, and leave retries to the producer",
+                remedyForDuplicate(first, retry),
                 List.of(first.attempt().event(), retry.attempt().event()));
+    }
+
+    private String remedyForDuplicate(Send first, Send retry) {
+        ClientLibrary library = evidence.library(retry.attempt().client());
+        // A library retries a record with its timestamp, while a new send gets the current time.
+        boolean isNewSend = first.record().timestampMs() != retry.record().timestampMs();
+        if (first.attempt().outcome() == Outcome.ABANDONED
+                || evidence.consumption().replays.stream()
+                                .anyMatch(replay -> !replay.input().isEmpty()
+                                        && first.attempt().event() < replay.event()
+                                        && replay.event() < retry.attempt().event())
+                        && isNewSend) {
+            return "write the output and commit the input offsets in one transaction, or deduplicate by a record id";
+        }
+        if (!first.attempt().isIdempotent()) {
+            return library.idempotence()
+                    + (isNewSend && library.keepsTimestamps() ? ", and leave retries to the producer" : "");
+        }
+        if (isNewSend && library.keepsTimestamps()) {
+            return "leave retries to the producer and raise delivery.timeout.ms: idempotence does not cover a record that"
+                    + " the application sends again. If it must, use a transaction or deduplicate by a record id";
+        }
+        return "the retry had a new producer id or sequence number, so idempotence did not cover it. Do not send a failed"
+                + " record again from the application, and " + library.sendInTurn();
     }
 
     /** Finds a record that was unique until the application repeated the work that had produced it. */
@@ -205,12 +229,14 @@ final class WriteChecker {
         Attempt first = each.next().attempt();
         Attempt second = each.next().attempt();
         boolean isTransactional = !first.transactionalId().isEmpty();
-        boolean isAtomic = evidence.consumption().atomicPipelines.contains(first.transactionalId());
+        if (evidence.consumption().isAtomic(first.transactionalId())) {
+            checkAtomicReplay(all.getFirst(), first, second);
+            return;
+        }
         for (Consumption.Replay replay : evidence.consumption().replays) {
             boolean explains =
                     replay.input().isEmpty() ? isTransactional : !replay.input().equals(log.name());
             if (explains
-                    && !isAtomic
                     && !first.client().equals(BrokerRpc.CLIENT_ID)
                     && replay.since() < first.event()
                     && first.event() < replay.event()
@@ -233,6 +259,44 @@ final class WriteChecker {
         }
     }
 
+    /** Equal output of two committed transactions is a repeat only if the second has consumed the first one's input. */
+    private void checkAtomicReplay(Send send, Attempt first, Attempt second) {
+        Consumption consumption = evidence.consumption();
+        List<Consumption.PendingOffset> earlier = consumption.offsetsWith(first);
+        List<Consumption.PendingOffset> later = consumption.offsetsWith(second);
+        boolean isRewound = earlier.stream()
+                .anyMatch(offset -> consumption.replays.stream()
+                        .anyMatch(replay -> offset.partition().equals(replay.source())
+                                && replay.offset() < offset.commit().offset()
+                                && offset.commit().event() < replay.event()
+                                && replay.event() < second.event()));
+        boolean isOverlapping = !later.isEmpty()
+                && Collections.disjoint(earlier, later)
+                && later.stream()
+                        .allMatch(next -> earlier.stream()
+                                .anyMatch(offset -> offset.partition().equals(next.partition())
+                                        && next.commit().offset()
+                                                <= offset.commit().offset()));
+        if (isRewound || isOverlapping) {
+            boolean isZombie = !first.transactionalId().equals(second.transactionalId());
+            findings.add(
+                    Kind.OUTPUT_REPEATED,
+                    second.client(),
+                    log.name(),
+                    () -> new Details(
+                            send.quoted() + " is at "
+                                    + log.locate(log.copiesOf(send.record().content()))
+                                    + ": two committed transactions have consumed the same input",
+                            evidence.faultAround(first, second.event()),
+                            isZombie
+                                    ? "pass the consumer's current group metadata with the offsets of each transaction, so that"
+                                            + " an instance that has lost its partitions is fenced (KIP-447)"
+                                    : "repeat the commit of a transaction until its outcome is known, and after an abort rewind"
+                                            + " to the offsets that the group has committed",
+                            List.of(first.event(), second.event())));
+        }
+    }
+
     /** Finds keys that occur twice, for records whose values differ each time that they are produced. */
     void checkUniqueKeys() {
         Map<Long, Stored> firstByKey = new HashMap<>();
@@ -250,8 +314,12 @@ final class WriteChecker {
                                 () -> new Details(
                                         "the key of " + Arguments.quoted(record.preview()) + " is at "
                                                 + log.locate(List.of(first, record)),
-                                        evidence.faultBefore(attempt.event(), ""),
-                                        "set enable.idempotence=true; if the record derives from a consumed one, write it and commit the"
+                                        evidence.faultBefore(attempt.event(), attempt.client(), log.name()),
+                                        (attempt.isIdempotent()
+                                                        ? ""
+                                                        : evidence.library(attempt.client())
+                                                                        .idempotence() + "; ")
+                                                + "if the record derives from a consumed one, write it and commit the"
                                                 + " input offset in one transaction",
                                         List.of(attempt.event())));
                     }
@@ -266,6 +334,11 @@ final class WriteChecker {
                         && log.copiesOf(each.getKey()).size() <= confirmedCopies(each.getValue()))
                 .map(each -> each.getValue().getLast())
                 .filter(last -> !last.attempt().isConfirmed());
+    }
+
+    /** The sends of each record, in the order of their first attempts. */
+    Collection<List<Send>> sends() {
+        return sends.values();
     }
 
     /** The records that were found lost. */

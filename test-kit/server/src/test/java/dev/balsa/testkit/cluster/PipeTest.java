@@ -22,7 +22,15 @@ class PipeTest {
     @Test
     void messageArrivesUnchanged() {
         var request = new InterceptedRequest(
-                1, InterceptedRequest.Operation.PRODUCE, /* isKafka= */ false, "app", List.of("t"), "", "", -1);
+                1,
+                InterceptedRequest.Operation.PRODUCE,
+                /* isKafka= */ false,
+                "app",
+                "librdkafka",
+                List.of("t"),
+                "",
+                "",
+                -1);
         var written = new Effect("t", "id", 0, 5, 7, 1, Optional.empty());
         var failed = new Effect("t", "id", 1, -1, -1, 0, Optional.of(ErrorReason.NOT_LEADER));
         var message = Pipe.Message.of(Pipe.Kind.RESPONSE, request, List.of(), List.of(written, failed));
