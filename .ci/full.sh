@@ -15,13 +15,13 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
     disaster-tests) part_disaster-tests ;;
     *-tests | simulator-mutants) run_tagged_tests "$1" ;;
-    cluster-seeds-* | test-kit-* | chaos-mutants-*) "part_${1%-*}" "${1##*-}" ;;
+    cluster-seeds-* | test-kit-* | applications-* | chaos-mutants-*) "part_${1%-*}" "${1##*-}" ;;
     *) "part_$1" ;;
   esac
 }
@@ -144,6 +144,20 @@ part_test-kit() {
   require_test_kit
   require_debian "$python_packages/mypy:python3-mypy"
   system-tests/test-kit/check --runs 20 "$1"
+}
+
+part_applications() {
+  require_node
+  require_debian python3:python3
+  require_conda_python python-confluent-kafka=2.14.0
+  local first=(commit-failure-ends-loop commit-off-by-one credit-applied-twice reorder-on-retry thread-pool-auto-commit)
+  local check=(system-tests/applications/check --seed "$seed")
+  case $1 in
+    1) "${check[@]}" bugs --seeds 10 "${first[@]}" ;;
+    2) "${check[@]}" twins "${first[@]}" ;;
+    3) "${check[@]}" twins abort-without-rewind commit-before-delivery ;;
+    4) "${check[@]}" bugs && "${check[@]}" twins reset-to-latest shutdown-skips-batch stale-offsets-committed ;;
+  esac
 }
 
 # The other parts run these tests against S3Proxy.

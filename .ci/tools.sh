@@ -80,6 +80,13 @@ require_conda() {
   PATH=$directory/bin:$PATH
 }
 
+# Sets PYTHON to an interpreter with these conda-forge packages, for libraries that Debian has in too old a version.
+require_conda_python() {
+  command -v micromamba >/dev/null || { echo "error: this step needs micromamba" >&2; return 1; }
+  micromamba create -q -y -p "$tools/python-$BASHPID" -c conda-forge "$@"
+  export PYTHON=$tools/python-$BASHPID/bin/python
+}
+
 require_postgresql() {
   ! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || return 0
   # These also bring the libraries of the server.

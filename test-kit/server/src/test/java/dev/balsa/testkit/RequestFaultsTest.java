@@ -174,13 +174,17 @@ class RequestFaultsTest extends SharedCluster {
             queue.acknowledge(Acknowledgement.reject(held.get(0).receipt(), "invalid"));
             queue.acknowledge(Acknowledgement.accept(held.get(2).receipt()));
         }
-        kit.assertFindings("'processed': ['rejected', 'accepted']");
-        assertContains(kit.assertFindings("'processed': ['rejected']", "finished_unprocessed"), "offset 2");
+        // Two records are left unfinished on purpose.
+        String unfinished = "'allow': ['stalled'], 'stall_timeout_ms': 0, ";
+        kit.assertFindings(unfinished + "'processed': ['rejected', 'accepted']");
+        assertContains(
+                kit.assertFindings(unfinished + "'processed': ['rejected']", "finished_unprocessed"), "offset 2");
         if (hasDeadLetters) {
             Awaitility.await().until(() -> kit.values("failed").contains("rejected"));
-            kit.assertFindings("'processed': ['accepted']");
+            kit.assertFindings(unfinished + "'processed': ['accepted']");
         } else {
-            assertContains(kit.assertFindings("'processed': ['accepted']", "finished_unprocessed"), "dropped");
+            assertContains(
+                    kit.assertFindings(unfinished + "'processed': ['accepted']", "finished_unprocessed"), "dropped");
         }
     }
 
@@ -534,6 +538,9 @@ class RequestFaultsTest extends SharedCluster {
             409 | /topics  | {'name': 'orders'}                                     | orders
             504 | /drain   | {'group': 'g', 'timeout_ms': 0}                        | no group "g"
             400 | /verdict | {'processed': ['a']}                                   | there is none
+            400 | /verdict | {'id': 'order.id'}                                     | JSON pointer
+            400 | /verdict | {'allow': ['rule_never_hit']}                          | cannot be allowed
+            404 | /verdict | {'group': 'g'}                                         | no group "g"
             """)
     void badRequestGetsAnErrorThatNamesIt(int status, String path, String body, String named) {
         HttpResponse<String> response = kit.send("POST", path, body);

@@ -1,6 +1,7 @@
 package dev.balsa.testkit.run;
 
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.testkit.verdict.Outputs;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -21,5 +22,6 @@ record Baseline(
         boolean reportsProcessed,
         boolean reportsSent,
         boolean leavesBacklog,
+        Outputs outputs,
         Duration duration,
         Duration longestPause) {}

@@ -88,6 +88,8 @@ public final class Campaign {
             return Optional.of("the program sends no " + scenario.needs() + " request");
         } else if (scenario.needsMembers() && !baseline.sent().contains(Operation.JOIN)) {
             return Optional.of("the program sends no join request");
+        } else if (scenario.needsCommits() && !baseline.sent().contains(Operation.COMMIT)) {
+            return Optional.of("the program sends no commit request");
         } else if (scenario.crashesProgram() && !settings.faults().mayCrash()) {
             return Optional.of("needs --crash");
         }
@@ -105,8 +107,7 @@ public final class Campaign {
                     // A service gets the fault in the first half of its load, while it has a backlog.
                     int bound = Math.max(1, settings.isService() ? count / 2 : count);
                     String name = scenario.label() + (operations.size() > 1 ? "-" + Arguments.nameOf(operation) : "");
-                    return new Strike.Plan(
-                            scenario, operation, scenario == Scenario.SECOND_INSTANCE ? 0 : skip % bound, name);
+                    return new Strike.Plan(scenario, operation, skip % bound, name);
                 })
                 .toList();
     }

@@ -10,6 +10,7 @@ import dev.balsa.testkit.verdict.Checkers;
 import dev.balsa.testkit.verdict.Expectations;
 import dev.balsa.testkit.verdict.Expectations.Name;
 import dev.balsa.testkit.verdict.Finding;
+import dev.balsa.testkit.verdict.Outputs;
 import dev.balsa.testkit.verdict.ProgressChecker;
 import dev.balsa.testkit.verdict.TimelinePage;
 import dev.balsa.testkit.verdict.Verdict;
@@ -30,6 +31,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One run of the program on a cluster that has been reset: its input, its life cycle, one fault, and the verdict. */
@@ -215,7 +217,7 @@ final class Run {
     }
 
     private void runService(Supervisor supervisor) {
-        if (awaitReady(supervisor) && feed(Input.Part.WARM_UP, supervisor, () -> false)) {
+        if (awaitReady(supervisor) && (isColdStart() || feed(supervisor, () -> false, Input.Part.WARM_UP))) {
             runUnderLoad(supervisor);
         }
         if (supervisor.isLate()) {
@@ -230,6 +232,10 @@ final class Run {
         }
     }
 
+    private boolean isColdStart() {
+        return plan != null && plan.scenario() == Scenario.CRASH_BEFORE_FIRST_COMMIT;
+    }
+
     private void runUnderLoad(Supervisor supervisor) {
         Map<Operation, Integer> before = successes();
         arm();
@@ -237,7 +243,10 @@ final class Run {
         if (fault != null) {
             fault.prepare(supervisor);
         }
-        if (!feed(Input.Part.LOAD, supervisor, () -> fault != null && fault.hasHit())) {
+        BooleanSupplier hasHit = () -> fault != null && fault.hasHit();
+        if (!(isColdStart()
+                ? feed(supervisor, hasHit, Input.Part.WARM_UP, Input.Part.LOAD)
+                : feed(supervisor, hasHit, Input.Part.LOAD))) {
             return;
         }
         if (fault != null && fault.hasHit()) {
@@ -245,7 +254,9 @@ final class Run {
         }
         count(before);
         kit.heal();
-        if (feed(Input.Part.REST, supervisor, () -> false) && fault != null) {
+        if ((!isColdStart() || awaitReady(supervisor))
+                && feed(supervisor, () -> false, Input.Part.REST)
+                && fault != null) {
             count(before);
         }
     }
@@ -282,17 +293,21 @@ final class Run {
     }
 
     /**
-     * Writes a part of the input, and waits until the service has caught up or the condition holds.
+     * Writes parts of the input, and waits until the service has caught up or the condition holds.
      *
      * @return false if the run should end
      */
-    private boolean feed(Input.Part part, Supervisor supervisor, BooleanSupplier condition) {
+    private boolean feed(Supervisor supervisor, BooleanSupplier condition, Input.Part... parts) {
         if (settings.inputs().isEmpty()) {
             return watchUnfed(supervisor, condition);
         }
-        settings.inputs().stream()
-                .filter(input -> !input.part(part).isEmpty())
-                .forEach(input -> kit.topics().write(input.topic(), input.part(part)));
+        settings.inputs()
+                .forEach(input -> kit.topics()
+                        .write(
+                                input.topic(),
+                                Stream.of(parts)
+                                        .flatMap(part -> input.part(part).stream())
+                                        .toList()));
         ProgressChecker checker = kit.checkers()
                 .progress(new ProgressChecker.Scope(
                         "",
@@ -368,6 +383,7 @@ final class Run {
                 processed,
                 processed == null ? "" : checks.group(),
                 settings.inputTopics(),
+                baseline != null && expectsAllOutput() ? baseline.outputs() : Outputs.NONE,
                 sent,
                 checks.id(),
                 List.of(),
@@ -377,9 +393,26 @@ final class Run {
         if (!settings.isService() && processed != null) {
             checkBacklogOfJob(expectations);
         }
+        Checkers.Result result = kit.checkers().check(expectations, stalls);
         observed = new Baseline(
-                successes().keySet(), counts, reported != null, sent != null, leavesBacklog, duration, longestPause);
-        return kit.checkers().check(expectations, stalls);
+                successes().keySet(),
+                counts,
+                reported != null,
+                sent != null,
+                leavesBacklog,
+                result.outputs(),
+                duration,
+                longestPause);
+        return result;
+    }
+
+    /** A rejected write may end in a dead-letter topic, and a program that has stopped has a finding already. */
+    private boolean expectsAllOutput() {
+        return settings.isService()
+                && stalls.isEmpty()
+                && problems.isEmpty()
+                && plan != null
+                && plan.scenario() != Scenario.PRODUCE_REJECTED;
     }
 
     /** A job may stop with records left on purpose, so that counts only if it has not done so without faults. */

@@ -58,6 +58,11 @@ public enum Scenario {
     CRASH_AFTER_COMMIT(
             Operation.COMMIT,
             "the program is killed once it has committed, and run again (needs --crash or --service)"),
+    CRASH_DURING_PRODUCE(
+            Operation.PRODUCE,
+            "a consumer is killed while its output is in flight, and run again (needs --crash or --service)"),
+    CRASH_BEFORE_FIRST_COMMIT(
+            Operation.FETCH, "the service is killed before its group has any committed offset (needs --service)"),
     TERMINATE(null, "the service gets SIGTERM under load, and is started again (needs --service)"),
     SECOND_INSTANCE(Operation.JOIN, "a second instance joins the group under load (needs --service)"),
     FREEZE(null, "the service freezes past its session, while a second instance takes over (needs --service)"),
@@ -101,7 +106,11 @@ public enum Scenario {
     }
 
     boolean crashesProgram() {
-        return this == CRASH_BEFORE_COMMIT || this == CRASH_BEFORE_ACKNOWLEDGE || crashesAfterEffect();
+        return this == CRASH_BEFORE_COMMIT
+                || this == CRASH_BEFORE_ACKNOWLEDGE
+                || this == CRASH_DURING_PRODUCE
+                || this == CRASH_BEFORE_FIRST_COMMIT
+                || crashesAfterEffect();
     }
 
     private boolean crashesAfterEffect() {
@@ -123,7 +132,12 @@ public enum Scenario {
     }
 
     boolean needsService() {
-        return this == TERMINATE || this == SECOND_INSTANCE || this == FREEZE;
+        return this == TERMINATE || this == SECOND_INSTANCE || this == FREEZE || this == CRASH_BEFORE_FIRST_COMMIT;
+    }
+
+    /** Whether it concerns only a program that commits offsets. */
+    boolean needsCommits() {
+        return this == CRASH_DURING_PRODUCE || this == CRASH_BEFORE_FIRST_COMMIT;
     }
 
     /** Whether the program meets it only by joining its group again. */
@@ -193,6 +207,9 @@ public enum Scenario {
 
     /** The number of requests to spare first. It depends on nothing but the seed, and is mostly small. */
     int skip(long seed) {
+        if (this == SECOND_INSTANCE || this == CRASH_BEFORE_FIRST_COMMIT) {
+            return 0;
+        }
         SplittableRandom random = new SplittableRandom(seed * 1_000_003 + name().hashCode());
         return random.nextInt(1 << random.nextInt(6));
     }

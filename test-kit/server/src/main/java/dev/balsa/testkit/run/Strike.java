@@ -35,6 +35,9 @@ final class Strike {
     /** Lets a service begin to process the records that it has just fetched. */
     private static final Duration START_OF_WORK = Duration.ofMillis(200);
 
+    /** Longer than the default interval of automatic commits. */
+    private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(6);
+
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final int TARGET_TIMEOUT_MS = 2_000;
 
@@ -170,10 +173,16 @@ final class Strike {
             }
             case ABORT_TRANSACTION ->
                 inject("do", "abort_transaction", "transactional_id", request.transactionalId(), "timeout_ms", 0);
-            case CRASH_BEFORE_COMMIT, CRASH_AFTER_COMMIT, CRASH_BEFORE_ACKNOWLEDGE, CRASH_AFTER_ACKNOWLEDGE -> {
-                supervisor.kill();
-                rule.release(true);
-                supervisor.restart();
+            case CRASH_BEFORE_COMMIT,
+                    CRASH_AFTER_COMMIT,
+                    CRASH_BEFORE_ACKNOWLEDGE,
+                    CRASH_AFTER_ACKNOWLEDGE,
+                    CRASH_BEFORE_FIRST_COMMIT -> crash(supervisor);
+            case CRASH_DURING_PRODUCE -> {
+                // A program that does not wait for its output now has time to commit its input.
+                int before = commits();
+                var _ = supervisor.await(COMMIT_INTERVAL, () -> commits() > before);
+                crash(supervisor);
             }
             case TERMINATE -> {
                 rule.release(false);
@@ -193,6 +202,16 @@ final class Strike {
             case FREEZE -> freeze(supervisor);
             default -> throw new IllegalArgumentException(plan.scenario() + " holds no request");
         }
+    }
+
+    private void crash(Supervisor supervisor) {
+        supervisor.kill();
+        rule.release(true);
+        supervisor.restart();
+    }
+
+    private int commits() {
+        return evidence.activity().successes("").getOrDefault(Operation.COMMIT, 0);
     }
 
     private void awaitJoin(Supervisor supervisor, int after, Duration timeout) {

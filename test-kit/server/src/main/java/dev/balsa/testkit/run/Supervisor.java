@@ -104,6 +104,7 @@ final class Supervisor implements AutoCloseable {
             var _ = expireSessions();
         }
         restartNanos = null;
+        kit.evidence().activity().forgetReads();
         first = start(1);
     }
 

@@ -77,6 +77,13 @@ public final class Activity {
         }
     }
 
+    /** Records the assignor of a client's group, whose name can identify a library that does not name itself. */
+    synchronized void onAssignor(String client, String assignor) {
+        find(client)
+                .filter(found -> found.library == ClientLibrary.UNKNOWN)
+                .ifPresent(found -> found.library = ClientLibrary.ofAssignor(assignor));
+    }
+
     /** Records that a request has taken effect, whatever becomes of its response. */
     public synchronized void onSuccess(InterceptedRequest request) {
         find(Evidence.client(request))
@@ -150,6 +157,11 @@ public final class Activity {
     synchronized Map<String, ClientLibrary> libraries() {
         return clients.entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().library));
+    }
+
+    /** Resets {@link #isRead}, since the application has been restarted. */
+    public synchronized void forgetReads() {
+        readTopics.clear();
     }
 
     /** Whether a client has asked for records of the topic. */

@@ -91,6 +91,8 @@ final class Backlogs {
     private Reader groupReader(DescribeGroupResponse group, Map<TopicPartition, Long> fetched) {
         String name = group.getGroup();
         Map<TopicPartition, Long> committed = groups.committed(name);
+        group.getMembersList()
+                .forEach(member -> evidence.activity().onAssignor(member.getClientId(), group.getAssignor()));
         Set<String> read = Groups.subscriptions(group);
         if (read.isEmpty()) {
             committed.keySet().forEach(partition -> read.add(partition.getTopic()));
@@ -99,7 +101,7 @@ final class Backlogs {
             read.addAll(evidence.consumption(seen -> seen.topicsOf(name)));
         }
         // A consumer that assigns partitions to itself may leave the others alone.
-        boolean readsAll = evidence.consumption(seen -> seen.joinedGroups.contains(name));
+        boolean readsAll = evidence.consumption(seen -> seen.joins.containsKey(name));
         List<Place> places =
                 places(read, partition -> readsAll || committed.containsKey(partition), committed, fetched);
         boolean awaitsSession = group.getMembersList().stream()

@@ -24,8 +24,8 @@ public final class Checkers {
             RebalanceCause.REBALANCE_CAUSE_REBALANCE_TIMEOUT,
             RebalanceCause.REBALANCE_CAUSE_STATIC_MEMBER_RETURNED);
 
-    /** A verdict with the events that it refers to. */
-    public record Result(Verdict verdict, List<Event> events) {}
+    /** A verdict with the events that it refers to, and what the application has derived from the inputs. */
+    public record Result(Verdict verdict, List<Event> events, Outputs outputs) {}
 
     private final Evidence evidence;
     private final Topics topics;
@@ -59,7 +59,7 @@ public final class Checkers {
                     "the test has more than " + Evidence.MAX_ITEMS + " records and requests, so nothing was checked",
                     "",
                     "write fewer records between two resets"));
-            return new Result(Verdict.of(all, Set.of(), 0, 0), seen.events());
+            return new Result(Verdict.of(all, Set.of(), 0, 0), seen.events(), Outputs.NONE);
         }
         boolean hasTransactions = seen.attempts().stream()
                 .anyMatch(attempt -> !attempt.transactionalId().isEmpty());
@@ -77,6 +77,21 @@ public final class Checkers {
         String group =
                 processed == null ? expectations.group() : processingGroup(expectations.group(), expectations.inputs());
         int repeats = processed == null ? 0 : checkProcessed(seen, logs, group, expectations, processed, findings);
+        if (processed == null && !expectations.inputs().isEmpty()) {
+            List<TopicLog> inputs = select(logs, expectations.inputs().stream());
+            for (String name : groups.names()) {
+                new CommitChecker(seen, name, inputs, List.of(), findings).checkFetched(groups.committed(name));
+            }
+        }
+        new StaleCommitChecker(seen, findings).check();
+        // These explain missing output better.
+        if (!findings.hasAny(
+                Finding.Kind.LOST,
+                Finding.Kind.SEND_ERROR_IGNORED,
+                Finding.Kind.COMMITTED_UNPROCESSED,
+                Finding.Kind.FINISHED_UNPROCESSED)) {
+            expectations.outputs().compare(seen, logs, findings);
+        }
         // Only now, since the group may commit records meanwhile that are too new to be in the expectations.
         Duration stallTimeout = expectations.stallTimeout();
         if (stallTimeout != null && !group.isEmpty()) {
@@ -91,13 +106,16 @@ public final class Checkers {
         }
         all.addAll(0, findings.toList());
         long records = logs.values().stream().flatMap(TopicLog::records).count();
-        return new Result(Verdict.of(all, expectations.allowed(), repeats, records), seen.events());
+        return new Result(
+                Verdict.of(all, expectations.allowed(), repeats, records),
+                seen.events(),
+                Outputs.of(logs.values(), expectations.inputs()));
     }
 
     /** Returns the events without a finding, for a test that could not be checked. */
     public Result timelineOnly() {
         return new Result(
-                Verdict.of(List.of(), Set.of(), 0, 0), evidence.settle().events());
+                Verdict.of(List.of(), Set.of(), 0, 0), evidence.settle().events(), Outputs.NONE);
     }
 
     /** Returns the number of repeats. */

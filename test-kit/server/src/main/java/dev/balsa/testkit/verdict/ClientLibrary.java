@@ -11,7 +11,7 @@ enum ClientLibrary {
     BALSA,
     UNKNOWN;
 
-    /** kafkajs sends no name in ApiVersions, so only its default client id identifies it. */
+    /** kafkajs sends no name in ApiVersions, but its default client id identifies it. */
     static ClientLibrary of(InterceptedRequest request) {
         String software = request.software();
         if (!request.isKafka()) {
@@ -24,6 +24,10 @@ enum ClientLibrary {
             return PLATFORMATIC;
         }
         return request.clientId().equals("kafkajs") ? KAFKAJS : UNKNOWN;
+    }
+
+    static ClientLibrary ofAssignor(String assignor) {
+        return assignor.equals("RoundRobinAssigner") ? KAFKAJS : UNKNOWN;
     }
 
     /** Whether a retry by the library is known to keep the timestamps of its records. */
@@ -63,13 +67,18 @@ enum ClientLibrary {
         };
     }
 
-    String manualCommits() {
-        return switch (this) {
-            case LIBRDKAFKA -> "set enable.auto.offset.store=false, and store each offset once its record is processed";
-            case KAFKAJS -> "run the consumer with autoCommit: false";
-            case PLATFORMATIC -> "consume with autocommit: false";
-            default -> "turn off enable.auto.commit";
-        };
+    String commitAfterProcessing() {
+        String background =
+                "commit an offset only after its records are processed; if they are processed in the background, ";
+        return background
+                + switch (this) {
+                    case LIBRDKAFKA ->
+                        "set enable.auto.offset.store=false, and store each offset once its record is processed";
+                    case KAFKAJS ->
+                        "run with autoCommit: false; if eachBatch can return early, with eachBatchAutoResolve: false";
+                    case PLATFORMATIC -> "or buffered in a stream, consume with autocommit: false";
+                    default -> "turn off enable.auto.commit";
+                };
     }
 
     String commitOnRevocation() {

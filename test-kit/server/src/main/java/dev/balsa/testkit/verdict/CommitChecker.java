@@ -87,6 +87,20 @@ final class CommitChecker {
         });
     }
 
+    /** For an application that does not say what it has processed: it cannot have processed what it never fetched. */
+    void checkFetched(Map<TopicPartition, Long> committed) {
+        for (TopicLog log : logs) {
+            log.records().filter(Stored::isVisible).forEach(record -> {
+                TopicPartition partition = Topics.target(log.name(), record.partition());
+                long offset = committed.getOrDefault(partition, 0L);
+                if (record.offset()
+                        < Math.min(offset, evidence.consumption().fetchedStarts.getOrDefault(partition, 0L))) {
+                    reportSkipped(log, record, offset);
+                }
+            });
+        }
+    }
+
     void checkQueues(List<Queue> queues, Repetition repetition) {
         Map<TopicPartition, Long> starts = new HashMap<>();
         // With a dead-letter topic, a record that is finished without being accepted is not lost.
@@ -158,17 +172,14 @@ final class CommitChecker {
     private void reportSkipped(TopicLog log, Stored record, long committed) {
         findings.add(Kind.COMMITTED_UNPROCESSED, client(log, record), log.name(), () -> {
             Optional<Commit> commit = commitPassing(log, record);
-            boolean wasFetched =
-                    evidence.consumption().firstFetched.getOrDefault(key(log, record), 0L) <= record.offset();
             return new Details(
                     "group " + Arguments.quoted(group) + " has committed offset " + committed + ", but never processed "
                             + describe(log, record),
                     faultOf(commit, log, record),
-                    wasFetched
-                            ? "commit an offset only after its records are processed; if they are processed in the"
-                                    + " background, " + library(log, record).manualCommits()
-                            : "the group started after this record; "
-                                    + library(log, record).startAtEarliest(),
+                    evidence.consumption().hasStartedAfter(key(log, record), record.offset())
+                            ? "the group had no committed offset, and started after this record; "
+                                    + library(log, record).startAtEarliest()
+                            : library(log, record).commitAfterProcessing(),
                     commit.map(Commit::event).stream().toList());
         });
     }

@@ -66,13 +66,16 @@ final class Consumption {
 
     /** The offset after the last record that any client has fetched. */
     final Map<TopicPartition, Long> fetchedEnds = new HashMap<>();
+    /** The first offset that any client has fetched. */
+    final Map<TopicPartition, Long> fetchedStarts = new HashMap<>();
     /** The groups that have at some time committed everything that they had fetched from a partition. */
     private final Set<String> caughtUp = new HashSet<>();
     /** By group, the partitions and offsets of its commits that named the last fetched record instead of the next. */
     private final Map<String, Set<List<Object>>> lowCommits = new HashMap<>();
 
     private final Map<String, Span> spans = new HashMap<>();
-    final Set<String> joinedGroups = new HashSet<>();
+    /** By group, the events at which members have joined it. */
+    final Map<String, NavigableSet<Integer>> joins = new HashMap<>();
 
     /** Whether a fault may have kept a live member from committing. */
     boolean hasDisturbedCommits;
@@ -82,12 +85,41 @@ final class Consumption {
 
     void onMember(int event, String client, String group) {
         groupOfClient.put(client, group);
-        joinedGroups.add(group);
+        joins.computeIfAbsent(group, _ -> new TreeSet<>()).add(event);
         onActive(event, group);
     }
 
     private void onActive(int event, String group) {
         spans.merge(group, new Span(event, event), (earlier, _) -> new Span(earlier.first(), event));
+    }
+
+    boolean hasJoinBetween(String group, int after, int before) {
+        Integer join =
+                joins.getOrDefault(group, Collections.emptyNavigableSet()).higher(after);
+        return join != null && join < before;
+    }
+
+    /** Whether the group has passed a record because it had no committed offset, and so began at the end. */
+    boolean hasStartedAfter(GroupPartition key, long offset) {
+        if (firstFetched.getOrDefault(key, 0L) > offset) {
+            return true;
+        }
+        // The record went to a member that never committed, and its successor did not read it again.
+        Map.Entry<Long, Integer> delivery =
+                deliveries.getOrDefault(key, Collections.emptyNavigableMap()).higherEntry(offset);
+        List<Commit> all = commits.getOrDefault(key, List.of());
+        return delivery != null
+                && !all.isEmpty()
+                && hasJoinBetween(
+                        key.group(), delivery.getValue(), all.getFirst().event())
+                && replays.stream().noneMatch(replay -> key.equals(replay.source()) && replay.offset() <= offset);
+    }
+
+    Set<Commit> transactionalCommits() {
+        return pendingOffsets.values().stream()
+                .flatMap(List::stream)
+                .map(PendingOffset::commit)
+                .collect(Collectors.toSet());
     }
 
     /** The topics from which a group has fetched records. */
@@ -155,7 +187,9 @@ final class Consumption {
     }
 
     void onFetched(int event, String client, Effect fetched) {
-        fetchedEnds.merge(Topics.target(fetched.topic(), fetched.partition()), fetched.endOffset(), Math::max);
+        TopicPartition partition = Topics.target(fetched.topic(), fetched.partition());
+        fetchedStarts.merge(partition, fetched.firstOffset(), Math::min);
+        fetchedEnds.merge(partition, fetched.endOffset(), Math::max);
         String group = groupOfClient.get(client);
         if (group == null) {
             return;
@@ -223,9 +257,11 @@ final class Consumption {
         copy.lastFailedCommit = lastFailedCommit;
         pendingOffsets.forEach((id, each) -> copy.pendingOffsets.put(id, List.copyOf(each)));
         transactionEnds.forEach((id, each) -> copy.transactionEnds.put(id, new TreeSet<>(each)));
+        copy.fetchedStarts.putAll(fetchedStarts);
         copy.caughtUp.addAll(caughtUp);
         lowCommits.forEach((group, each) -> copy.lowCommits.put(group, Set.copyOf(each)));
-        copy.spans.putAll(spans);
+        joins.forEach((group, each) -> copy.joins.put(group, new TreeSet<>(each)));
+        deliveries.forEach((key, each) -> copy.deliveries.put(key, new TreeMap<>(each)));
         return copy;
     }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param processed null if unknown; a record appears once for each time it was processed
  * @param group the group that processed them, or empty for the only one
  * @param inputs the topics that the test kit has fed, which tell that group from others
+ * @param outputs what the application has derived from those topics in a run without faults
  * @param sent null if unknown; the records that the application has reported as written
  * @param uniqueKeys topics in which no key may occur twice
  * @param isExactlyOnce whether a record must not be processed twice even after a crash
@@ -26,6 +27,7 @@ public record Expectations(
         @Nullable List<Name> processed,
         String group,
         List<String> inputs,
+        Outputs outputs,
         @Nullable List<String> sent,
         RecordId id,
         List<String> uniqueKeys,
@@ -33,7 +35,7 @@ public record Expectations(
         Set<Finding.Kind> allowed,
         @Nullable Duration stallTimeout) {
     public static final Expectations NONE =
-            new Expectations(null, "", List.of(), null, RecordId.NONE, List.of(), false, Set.of(), null);
+            new Expectations(null, "", List.of(), Outputs.NONE, null, RecordId.NONE, List.of(), false, Set.of(), null);
 
     /** Names a record. */
     public sealed interface Name {
@@ -63,6 +65,7 @@ public record Expectations(
                         : null,
                 arguments.textOrEmpty("group"),
                 List.of(),
+                Outputs.NONE,
                 arguments.has("sent") ? arguments.texts("sent") : null,
                 arguments.has("id") ? RecordId.parse(arguments.text("id")) : RecordId.NONE,
                 arguments.texts("unique_keys"),

@@ -33,6 +33,10 @@ final class Findings {
         });
     }
 
+    boolean hasAny(Finding.Kind... kinds) {
+        return first.keySet().stream().anyMatch(key -> List.of(kinds).contains(key.kind()));
+    }
+
     record Details(String message, String fault, String remedy, List<Integer> events) {}
 
     List<Finding> toList() {

@@ -14,6 +14,9 @@ import java.util.Set;
 
 /** Finds records that an application takes for written although their send has failed. */
 final class SendErrorChecker {
+    static final String COMMIT_AFTER_OUTPUT =
+            "commit input offsets only once the output is acknowledged: flush the producer and check its results first";
+
     private static final String REMEDY =
             "check the result of every send (its future, callback or delivery report), and retry or fail";
 
@@ -68,10 +71,12 @@ final class SendErrorChecker {
                     && !isElsewhere
                     && !(evidence.consumption().hasReplayAfter(attempt.event()) && isKeyWrittenAfter(send))
                     && !evidence.faultAround(attempt, Integer.MAX_VALUE).isEmpty()) {
+                boolean hasCommitted = evidence.consumption().hasCommitAfter("", attempt.event());
                 report(
                         send,
                         "",
-                        REMEDY + ". If the application has reported the failure, pass what it did send as \"sent\"");
+                        REMEDY + (hasCommitted ? "; " + COMMIT_AFTER_OUTPUT : "")
+                                + ". If the application has reported the failure, pass what it did send as \"sent\"");
             }
         }
     }
