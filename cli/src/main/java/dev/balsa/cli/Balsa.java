@@ -29,6 +29,7 @@ import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** The {@code balsa} command. */
 @Command(
@@ -65,8 +66,15 @@ import picocli.CommandLine.HelpCommand;
             GenerateCompletion.class,
             HelpCommand.class
         },
-        commandListHeading = "%nCommands:%n",
-        footer = {"", "Getting started: run balsa up to start a local cluster."})
+        commandListHeading = "",
+        footer = {
+            "",
+            "Getting started:",
+            "  balsa up                          Start a local cluster.",
+            "  echo hello | balsa produce logs   Write a record to it.",
+            "  balsa test -- COMMAND             Run your program under faults.",
+            "  balsa help COMMAND                Show a command's options and examples."
+        })
 public final class Balsa {
     private Balsa() {}
 
@@ -77,12 +85,14 @@ public final class Balsa {
     /** Builds the command tree. Tests execute it in-process. */
     public static CommandLine commandLine() {
         ErrorReport errors = new ErrorReport();
-        return CommonOptions.addToAll(new CommandLine(new Balsa())
+        CommandLine balsa = new CommandLine(new Balsa())
                 .setExecutionExceptionHandler(errors)
                 .setExecutionStrategy(new OutputCheck())
                 // Times and search texts may start with @.
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .setUsageHelpAutoWidth(true));
+                .setUsageHelpAutoWidth(true);
+        balsa.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new CommandList());
+        return CommonOptions.addToAll(balsa);
     }
 }

@@ -72,6 +72,7 @@ class JsonTest {
         "LostRange, topic partition startOffset endOffset cause",
         "ObjectProblem, key problem recoverable",
         "PartitionDescription, partition leader leaderEpoch replicas targetReplicas",
+        "QueueDescription, group topic keyOrdered deadLetterTopic counts unavailablePartitions partitions redrive",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
         "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error corruption repairedObjects",

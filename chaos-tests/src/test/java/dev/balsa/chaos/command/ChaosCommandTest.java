@@ -89,6 +89,19 @@ class ChaosCommandTest {
     }
 
     @Test
+    void topLevelHelpGroupsTheCommandsByUse() {
+        assertEquals(0, run("--help"));
+        String help = out.toString();
+        assertTrue(help.contains("Test your application under faults:\n  test "), help);
+        List<String> ungrouped = help.substring(help.indexOf("Other commands:"), help.indexOf("Getting started:"))
+                .lines()
+                .filter(line -> line.matches("  \\S.*"))
+                .map(line -> line.strip().split(" ", -1)[0])
+                .toList();
+        assertEquals(List.of("generate-completion", "help"), ungrouped, "add each new command to CommandList");
+    }
+
+    @Test
     void topLevelHelpListsChaos() {
         assertEquals(0, run("--help"));
         assertTrue(out.toString().contains("chaos  "), out::toString);

@@ -2,6 +2,7 @@ package dev.balsa.cli.group;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
+import dev.balsa.cli.config.GroupOptionsNote;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,5 +26,6 @@ final class DeleteCommand extends AdminCommand {
         }
         admin().groups().delete(group);
         terminal.result(Json.of("deleted", group), "deleted " + group);
+        GroupOptionsNote.print(admin(), group, terminal);
     }
 }

@@ -2,6 +2,7 @@ package dev.balsa.cli.queue;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
+import dev.balsa.cli.config.GroupOptionsNote;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,5 +30,8 @@ final class DeleteCommand extends AdminCommand {
         }
         admin().queues().delete(group, topic);
         terminal.result(Json.of("deleted", group, "topic", topic.isEmpty() ? null : topic), "deleted " + subject);
+        if (topic.isEmpty()) {
+            GroupOptionsNote.print(admin(), group, terminal);
+        }
     }
 }

@@ -21,7 +21,7 @@ final class ListCommand extends AdminCommand {
             QueueCounts counts = queue.counts();
             table.row(
                     queue.group(),
-                    queue.topic(),
+                    QueueView.topic(queue),
                     QueueView.backlog(queue),
                     QueueView.age(counts),
                     counts.locked(),
@@ -30,5 +30,9 @@ final class ListCommand extends AdminCommand {
                     counts.expired());
         }
         terminal.result(queues, table.lines());
+        if (!terminal.isJson() && queues.stream().anyMatch(QueueDescription::redrive)) {
+            terminal.progress(
+                    "note: the backlog of a (redrive) queue is the dead letters that have not been sent back");
+        }
     }
 }

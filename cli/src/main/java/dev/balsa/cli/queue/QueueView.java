@@ -11,6 +11,10 @@ import java.util.concurrent.TimeUnit;
 final class QueueView {
     private QueueView() {}
 
+    static String topic(QueueDescription queue) {
+        return queue.topic() + (queue.redrive() ? " (redrive)" : "");
+    }
+
     static String backlog(QueueDescription queue) {
         int missing = queue.unavailablePartitions();
         return queue.counts().backlog() + (missing == 0 ? "" : "+ (unavailable partitions: " + missing + ")");
@@ -22,7 +26,7 @@ final class QueueView {
 
     static List<String> lines(QueueDescription queue) {
         QueueCounts total = queue.counts();
-        List<String> lines = new ArrayList<>(new Table("queue", queue.group() + " on " + queue.topic())
+        List<String> lines = new ArrayList<>(new Table("queue", queue.group() + " on " + topic(queue))
                 .row("order", queue.keyOrdered() ? "by key" : "none")
                 .row(
                         "dead letters",

@@ -24,6 +24,6 @@ final class AddPartitionsCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        TopicView.show(admin().addPartitions(topic, partitions), terminal);
+        TopicView.showSize("extended", admin().addPartitions(topic, partitions), terminal);
     }
 }

@@ -8,6 +8,7 @@ import dev.balsa.cli.membership.Moves;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.TopicDescription;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +72,12 @@ final class AlterCommand extends AdminCommand {
                     "no changes specified",
                     "--config KEY=VALUE, --delete-config KEY or --replication-factor N");
         }
-        TopicView.show(admin().alterTopic(topic, Units.expand(configs), deleted), terminal);
+        Map<String, String> values = Units.expand(configs);
+        TopicDescription altered = admin().alterTopic(topic, values, deleted);
+        List<String> lines = new ArrayList<>();
+        values.forEach((name, value) -> lines.add("set " + name + "=" + value + Units.comment(name, value)));
+        deleted.forEach(name -> lines.add("reset " + name));
+        TopicView.showChange(altered, lines, terminal);
     }
 
     private void resize(int factor) throws IOException {
@@ -96,7 +102,7 @@ final class AlterCommand extends AdminCommand {
                         "the change was cancelled or replaced by another",
                         "balsa topic describe " + topic);
             }
-            TopicView.show(changed, terminal);
+            TopicView.showSize("altered", changed, terminal);
         }
     }
 }

@@ -69,7 +69,6 @@ final class CreateCommand extends AdminCommand {
                 replicationFactor,
                 Units.expand(configs),
                 assignment.stream().map(CreateCommand::brokers).toList()));
-        terminal.progress("created " + created.name());
-        TopicView.show(created, terminal);
+        TopicView.showSize("created", created, terminal);
     }
 }

@@ -27,13 +27,26 @@ final class TopicView {
 
     private TopicView() {}
 
-    static void show(TopicDescription topic, Terminal terminal) {
-        show(topic, List.of(), terminal);
+    /** Prints the result of a change. Only the JSON form has the whole topic. */
+    static void showChange(TopicDescription topic, List<String> text, Terminal terminal) {
+        topic.warnings().forEach(warning -> terminal.progress("warning: " + warning));
+        terminal.result(topic, text);
     }
 
-    /** @param replication ordered by partition; empty to show the assignment only */
+    /** Like {@link #showChange}, for a change that adds partitions or replicas. */
+    static void showSize(String verb, TopicDescription topic, Terminal terminal) {
+        int partitions = topic.partitions().size();
+        long leaderless =
+                topic.partitions().stream().filter(each -> each.leader() < 0).count();
+        String text =
+                verb + " topic " + topic.name() + ": " + partitions + (partitions == 1 ? " partition" : " partitions")
+                        + (leaderless == 0 ? "" : " (" + leaderless + " without a leader)")
+                        + ", replication factor " + topic.replicationFactor();
+        showChange(topic, List.of(text), terminal);
+    }
+
+    /** @param replication ordered by partition; unless it has all, only the assignment is shown */
     static void show(TopicDescription topic, List<ReplicationDescription> replication, Terminal terminal) {
-        topic.warnings().forEach(warning -> terminal.progress("warning: " + warning));
         if (terminal.isJson()) {
             terminal.json(document(topic, replication));
             return;

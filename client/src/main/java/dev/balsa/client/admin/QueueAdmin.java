@@ -174,7 +174,8 @@ public final class QueueAdmin {
                                 each.getEndOffset(),
                                 each.hasError() ? null : counts(each.getCounts()),
                                 each.hasError() ? each.getError().getMessage() : each.getProblem()))
-                        .toList());
+                        .toList(),
+                queue.getRedrive());
     }
 
     private static QueueCounts counts(dev.balsa.proto.v1.QueueCounts counts) {

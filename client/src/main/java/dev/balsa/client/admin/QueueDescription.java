@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadLetterTopic empty if the group has none
  * @param unavailablePartitions the number of partitions that {@code counts} lacks
  * @param partitions empty in a listing
+ * @param redrive whether this is the queue on the dead-letter topic in which redrives keep their progress
  */
 public record QueueDescription(
         String group,
@@ -17,7 +18,8 @@ public record QueueDescription(
         String deadLetterTopic,
         QueueCounts counts,
         int unavailablePartitions,
-        List<Partition> partitions) {
+        List<Partition> partitions,
+        boolean redrive) {
     /**
      * @param startOffset all earlier records are finished
      * @param counts null if the partition did not respond; the offsets have no meaning then

@@ -108,8 +108,9 @@ class CommandLineTest {
 
     private void records() throws IOException {
         json("topic create a -p 2 --config retention.ms=2d");
-        json("topic create b -p 2");
-        contains(text("topic alter a --config segment.bytes=0.5GiB"), "retention.ms=172800000  # 2d");
+        assertEquals("created topic b: 2 partitions, replication factor 3\n", text("topic create b -p 2"));
+        assertEquals("set segment.bytes=536870912  # 512MiB\n", text("topic alter a --config segment.bytes=0.5GiB"));
+        contains(text("topic describe a"), "retention.ms=172800000  # 2d");
         assertEquals("3", field(json("produce a --format json --keep-partition -f " + file(RECORDS)), "records"));
         assertEquals(RECORDS, json("consume a --from earliest --until-end"));
         assertEquals(RECORDS, text("consume a --from earliest -n 3 --format json"));
@@ -157,7 +158,7 @@ class CommandLineTest {
     }
 
     private void queues() throws IOException {
-        json("topic create jobs -p 1");
+        contains(json("topic create jobs -p 1"), "\"default_configs\":{");
         json("topic create failed -p 1");
         json("produce jobs -f " + file("1\n2\n3\n"));
         json("queue create workers jobs --from earliest --key-order --dead-letter-topic failed");
@@ -168,7 +169,16 @@ class CommandLineTest {
         contains(json("queue describe workers"), "\"backlog\":1,");
         assertEquals("0", field(json("queue redrive workers"), "redriven"));
         consumeQueue();
-        json("queue delete workers --yes");
+        contains(text("queue list"), "failed (redrive)");
+        String remedy = "config alter --group workers --reset errors.deadletterqueue.topic.name"
+                + " --reset share.delivery.count.limit --reset share.order";
+        contains(run("queue delete workers --yes").errors(), "balsa " + remedy + "\n");
+        json(remedy);
+        json("queue create workers jobs");
+        contains(json("queue list"), "\"key_ordered\":false,\"dead_letter_topic\":\"\"");
+        CommandResult withoutOptions = run("queue delete workers --yes -o json");
+        checked("queue delete", withoutOptions);
+        assertEquals("", withoutOptions.errors());
         assertEquals("[]", json("queue list").strip());
         json("topic delete jobs --yes");
         json("topic delete failed --yes");
