@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { after, afterEach, test } from 'node:test';
 import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 
-const { BALSA, CHROMIUM, PORT, SCREENSHOTS } = process.env;
+const { BALSA, BALSA_STATE, CHROMIUM, PORT, SCREENSHOTS } = process.env;
 const MARKUP = '<b id="injected">bold</b>';
 const DESKTOP = { width: 1440, height: 900 };
 const PHONE = { width: 390, height: 844 };
 const origin = (broker) => `http://127.0.0.1:${Number(PORT) + 199 + broker}`;
-const balsa = (command) => promisify(execFile)(BALSA, command.split(' '));
+const balsa = (command, env) => promisify(execFile)(BALSA, command.split(' '), { env: { ...process.env, ...env } });
 
 const browser = await chromium.launch({
   executablePath: CHROMIUM,
@@ -26,11 +26,14 @@ page.on('dialog', (dialog) => dialog.accept());
 
 // Policy violations are logged as errors. So are failed requests, which some tests cause.
 const errors = [];
-page.on('pageerror', (error) => errors.push(error.stack));
-page.on(
-  'console',
-  (log) => log.type() === 'error' && !/^Failed to load resource/.test(log.text()) && errors.push(log.text()),
-);
+function collectErrors(from) {
+  from.on('pageerror', (error) => errors.push(error.stack));
+  from.on(
+    'console',
+    (log) => log.type() === 'error' && !/^Failed to load resource/.test(log.text()) && errors.push(log.text()),
+  );
+}
+collectErrors(page);
 afterEach(() => assert.deepEqual(errors.splice(0), []));
 
 const clients = [];
@@ -55,6 +58,10 @@ const fill = (label, text) => page.getByLabel(label, { exact: true }).fill(text)
 const choose = (name, value) => page.getByRole('combobox', { name, exact: true }).selectOption(value);
 const row = (hasText) => page.getByRole('row').filter({ hasText });
 const offsets = () => page.locator('tr.record td:first-child').allTextContents();
+const tiles = (broker) =>
+  region(`Broker ${broker}`)
+    .locator('canvas')
+    .evaluate((canvas) => canvas.toDataURL());
 const awaitFirstOffset = (offset) =>
   page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
 
@@ -62,7 +69,9 @@ async function see(text, scope = page) {
   try {
     await scope.getByText(text).first().waitFor();
   } catch (cause) {
-    throw new Error(`${text} did not appear in:\n${await page.locator('body').innerText()}`, { cause });
+    throw new Error(`${text} did not appear in:\n${await (scope.page?.() ?? scope).locator('body').innerText()}`, {
+      cause,
+    });
   }
 }
 
@@ -110,14 +119,14 @@ async function holdNext(method) {
   return { route };
 }
 
-async function screenshot(name) {
+async function screenshot(name, shown = page) {
   if (!SCREENSHOTS) return;
-  await page.locator('.spinner').first().waitFor({ state: 'detached' });
+  await shown.locator('.spinner').first().waitFor({ state: 'detached' });
   for (const variant of ['phone', 'dark', 'light']) {
-    await page.setViewportSize(variant === 'phone' ? PHONE : DESKTOP);
-    await page.emulateMedia({ colorScheme: variant === 'dark' ? 'dark' : 'light' });
-    await page.evaluate(() => new Promise(requestAnimationFrame));
-    await page.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
+    await shown.setViewportSize(variant === 'phone' ? PHONE : DESKTOP);
+    await shown.emulateMedia({ colorScheme: variant === 'dark' ? 'dark' : 'light' });
+    await shown.evaluate(() => new Promise(requestAnimationFrame));
+    await shown.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
   }
 }
 
@@ -130,6 +139,7 @@ test('a new cluster shows empty states', async () => {
     ['groups', 'No consumer groups'],
     ['queues', 'No queues'],
     ['transactions', 'No transactional ids'],
+    ['access', 'No users'],
     ['backups', 'No backups yet'],
     ['topic?name=absent', 'There is no topic'],
   ]) {
@@ -223,6 +233,136 @@ test('an open transaction is hidden from read_committed and can be aborted', asy
   await screenshot('transaction');
   await click('Abort transaction');
   await see('Complete abort');
+});
+
+test('the newest records of all partitions are shown first, and followed', async () => {
+  const values = () => page.locator('tr.record td.data:nth-child(5)').allTextContents();
+  const awaitNewest = (text) => page.locator('tr.record:first-child', { hasText: text }).waitFor();
+  await open('topic?name=orders');
+  await see('The newest 50 records');
+  assert.ok(new Set(await page.locator('tr.record td:first-child').allTextContents()).size > 1);
+  await screenshot('newest');
+
+  // More partitions have records than the list has rows, and one of them has many of the newest.
+  await call('TopicService/CreateTopic', { name: 'wide', partitions: 64, replicationFactor: 1 });
+  await open('topic?name=wide');
+  await see('This topic is empty');
+  const write = (i, partition) => produce({ value: Buffer.from(`v${i}`), timestampMs: 1e12 + i }, 'wide', partition);
+  for (let i = 0; i < 84; i++) await write(i, i < 64 ? (i * 5) % 64 : 7);
+  await page.getByLabel('Follow').check();
+  await awaitNewest('v83');
+  const newest = (last) => Array.from({ length: 50 }, (_, i) => `v${last - i}`);
+  assert.deepEqual(await values(), newest(83));
+  await write(84, 63);
+  await awaitNewest('v84');
+  assert.deepEqual(await values(), newest(84));
+
+  startClient('produce wide --transactional-id wide -X transaction.timeout.ms=600000').stdin.write('pending\n');
+  await see('unstable', row('pending'));
+  await choose('Isolation level', 'read_committed');
+  await awaitNewest('v84');
+  await call('TransactionService/AbortTransaction', { transactionalId: 'wide' });
+
+  await fill('Partition (0–63)', '7');
+  await see('high watermark');
+  assert.equal(await page.getByRole('columnheader', { name: 'Partition' }).count(), 0);
+  await fill('Partition (0–63)', '');
+  await see('The newest 50 records');
+  await open('topics');
+  await call('TopicService/DeleteTopic', { name: 'wide' });
+});
+
+test('healthy internal topics are folded', async () => {
+  for (const [hash, label] of [
+    ['topics', '2 healthy internal topics'],
+    ['partitions', '6 healthy internal partitions'],
+  ]) {
+    await open(hash);
+    await see(`Show ${label}`);
+    assert.equal(await row('__groups').count(), 0);
+    await click(`Show ${label}`);
+    await see('__groups');
+    await click(`Hide ${label}`);
+  }
+  await open('');
+  await see('Show 6 healthy internal partitions');
+  const folded = await tiles(1);
+  await click('Show 6 healthy internal partitions');
+  assert.notEqual(await tiles(1), folded);
+  await click('Hide 6 healthy internal partitions');
+});
+
+test('users and ACLs are listed, and an open cluster says that it ignores them', async () => {
+  const acls = Array.from({ length: 1_001 }, (_, i) => ({
+    principal: i === 0 ? `User:${MARKUP}` : 'User:alice',
+    resourceType: 'ACL_RESOURCE_TYPE_TOPIC',
+    resourceName: `topic-${i}`,
+    operation: 'ACL_OPERATION_TYPE_READ',
+  }));
+  await open('access');
+  await see('No ACLs');
+  await see('Not enforced', region('Summary'));
+  await screenshot('access-open');
+  await call('SecurityService/CreateAcls', { acls: acls.slice(0, 1) });
+  await call('SecurityService/CreateAcls', { acls: acls.slice(1) });
+  await page.reload();
+  await see(MARKUP, region('1,001 ACLs'));
+  assert.equal(await page.locator('#injected').count(), 0);
+  await fill('Filter by name', 'topic-999');
+  await see('User:alice', region('1 ACL'));
+});
+
+test('a secure cluster shows its users and ACLs only to those who may see them', async (t) => {
+  const secure = (command) => balsa(command, { BALSA_STATE: `${BALSA_STATE}/secure` });
+  t.after(() => secure('down'));
+  await secure(`up --secure --brokers 1 --port ${Number(PORT) + 50}`);
+  const password = 'a long password';
+  await writeFile(`${BALSA_STATE}/password`, password);
+  await secure(`user set admin --new-password-file ${BALSA_STATE}/password`);
+  async function logIn(username) {
+    const own = await browser.newPage({ ignoreHTTPSErrors: true, httpCredentials: { username, password } });
+    t.after(() => own.close());
+    collectErrors(own);
+    await own.goto(`https://127.0.0.1:${Number(PORT) + 250}/#/access`);
+    return own;
+  }
+
+  const admin = await logIn('admin');
+  async function administer(method, request) {
+    const status = await admin.evaluate(
+      async ([url, body]) =>
+        (await fetch(url, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body })).status,
+      [`balsa.v1.SecurityService/${method}`, JSON.stringify(request)],
+    );
+    assert.equal(status, 200);
+  }
+  const addAcl = (principal, operation, resourceType, rest) =>
+    administer('CreateAcls', {
+      acls: [
+        {
+          principal,
+          operation: `ACL_OPERATION_TYPE_${operation}`,
+          resourceType: `ACL_RESOURCE_TYPE_${resourceType}`,
+          ...rest,
+        },
+      ],
+    });
+  await administer('SetUser', { name: 'alice', password });
+  await addAcl('User:alice', 'WRITE', 'TOPIC', { resourceName: 'order', patternType: 'ACL_PATTERN_TYPE_PREFIXED' });
+  await addAcl('User:*', 'ALL', 'TOPIC', { resourceName: 'payroll', permission: 'ACL_PERMISSION_TYPE_DENY' });
+  await addAcl('User:billing', 'READ', 'GROUP', { resourceName: '*', host: '10.0.0.7' });
+  await admin.reload();
+  for (const text of ['a super user', /^Enforced$/, '2 users', '3 ACLs', 'starts with order']) await see(text, admin);
+  await screenshot('access', admin);
+  await admin.getByRole('link', { name: 'alice', exact: true }).click();
+  await see('payroll', admin.getByRole('region', { name: '2 ACLs' }));
+
+  const alice = await logIn('alice');
+  for (const text of ['restricted by ACLs', /^Enforced$/, 'You may not list users and ACLs']) await see(text, alice);
+  await screenshot('access-denied', alice);
+  await addAcl('User:alice', 'DESCRIBE', 'CLUSTER');
+  await alice.reload();
+  for (const text of ['restricted by ACLs', '4 ACLs']) await see(text, alice);
 });
 
 test('a group shows its members, offsets and rebalances', async () => {
@@ -326,7 +466,6 @@ test('a queue shows its backlog, and its dead letters are sent back', async () =
   await call('QueueService/Acknowledge', { group, acknowledgements });
 
   await open('queues');
-  await screenshot('queues');
   await click(group, 'link');
   await see('in key order');
   await see(/^Dead-lettered1failed$/, region('Summary'));
@@ -336,6 +475,10 @@ test('a queue shows its backlog, and its dead letters are sent back', async () =
   await click('Send back');
   await see('Sent back 1 dead letter.');
   await see(/^Backlog3records$/, region('Summary'));
+  await open('queues');
+  await see('(redrive:', row('failed'));
+  await screenshot('queues');
+  await open(`queue?group=${group}&topic=emails`);
   for (const name of ['emails', 'failed']) await call('TopicService/DeleteTopic', { name });
   await see('Not found');
 });
@@ -534,11 +677,7 @@ test('a killed leader is seen live', async () => {
   await see('The cluster is healthy');
   const { topicDetails: topics } = await getCluster();
   victim = topics.find(({ name }) => name === 'orders').partitions.find(({ leaderId }) => leaderId > 1).leaderId;
-  const tiles = () =>
-    region(`Broker ${victim}`)
-      .locator('canvas')
-      .evaluate((canvas) => canvas.toDataURL());
-  const before = await tiles();
+  const before = await tiles(victim);
 
   await click('Faults', 'link');
   await page.getByRole('combobox', { name: 'Target' }).selectOption(String(victim));
@@ -554,7 +693,7 @@ test('a killed leader is seen live', async () => {
   await region('Health')
     .locator('.figures > div', { hasText: /^Leaderless0/ })
     .waitFor();
-  assert.notEqual(await tiles(), before);
+  assert.notEqual(await tiles(victim), before);
   await region('Elections')
     .locator('title', { hasText: `Broker ${victim} →` })
     .first()
@@ -570,6 +709,13 @@ test('a killed leader is seen live', async () => {
   await click('Partitions', 'link');
   await see('Under-replicated');
   await screenshot('partitions');
+});
+
+test('unhealthy internal partitions are not folded', async () => {
+  await see('Under-replicated', row('__groups-0'));
+  await click('Topics', 'link');
+  await see('Under-replicated', row('__transactions'));
+  assert.equal(await page.getByRole('button', { name: /healthy internal/ }).count(), 0);
 });
 
 test('loading, failed and outdated data are marked', async () => {
@@ -617,8 +763,11 @@ test('10,000 partitions keep the document small', async () => {
 });
 
 test('the pages work without a controller', async () => {
+  const second = victim === 2 ? '3' : '2';
+  await balsa(`topic create single --replica-assignment 1,${second}`);
+  for (const partition of [0, 1]) await produce({ value: Buffer.from(`in ${partition}`) }, 'single', partition);
   await click('Faults', 'link');
-  await choose('Target', victim === 2 ? '3' : '2');
+  await choose('Target', second);
   await page.getByRole('button', { name: /^Kill/ }).click();
   await click('Inject');
   await click('Overview', 'link');
@@ -628,4 +777,11 @@ test('the pages work without a controller', async () => {
   await open('topic?name=orders&tab=configuration');
   await see('Leaderless', region('Summary'));
   await see('7 d', region('Options'));
+});
+
+test('the newest records name the partitions that could not be read', async () => {
+  await open('topic?name=single');
+  await see('1 of 2 partitions could not be read (1), so newer records may be missing');
+  assert.deepEqual(await page.locator('tr.record td:nth-child(5)').allTextContents(), ['in 0']);
+  await screenshot('unread');
 });

@@ -11,6 +11,7 @@ const load = (name) => {
 };
 const { asHexDump, asJson, decode, encode, preview } = await load('bytes.js');
 const format = await load('format.js');
+const { readNewest } = await load('newest.js');
 const { fillBackward } = await load('paging.js');
 const { mapLayout } = await load('map-layout.js');
 const { advance, newSearch, progress } = await load('search.js');
@@ -66,6 +67,86 @@ test('a page before a large gap holds the records next to it', async () => {
   };
   assert.deepEqual(await before(10_000_000), [99_997, [99_997, 99_998, 99_999, 3_000_000, 9_000_000]]);
   assert.deepEqual(await before(2), [0, [0, 1]]);
+});
+
+/** A topic whose partitions are `{ records, end, error, recordBytes }`. A search step returns at most 7 records. */
+function fakeTopic(partitions) {
+  const topic = { steps: 0, searched: new Set() };
+  topic.listOffsets = async (numbers, query) =>
+    numbers.map((number) => {
+      const { records, end = records.length, error } = partitions[number];
+      if (query.maxTimestamp) return { timestampMs: Math.max(...records.map(({ timestampMs }) => timestampMs)) };
+      return error ? { error } : { offset: query.latest ? end : 0 };
+    });
+  topic.search = async (ranges) => {
+    const response = { matches: [], remaining: [], scannedBytes: 0 };
+    for (const range of ranges) {
+      const { records, searchError, recordBytes = 1 } = partitions[range.partition];
+      const found = records.filter(({ offset }) => offset >= range.startOffset && offset < range.endOffset);
+      const taken = searchError ? [] : found.slice(0, 7 - response.matches.length);
+      response.matches.push(...taken.map((record) => ({ ...record, partition: range.partition })));
+      response.scannedBytes += taken.length * recordBytes;
+      const next = found[taken.length];
+      if (next) response.remaining.push({ ...range, startOffset: next.offset, error: searchError });
+      topic.searched.add(range.partition);
+    }
+    topic.steps++;
+    return response;
+  };
+  return topic;
+}
+
+const log = (...times) => ({ records: times.map((timestampMs, offset) => ({ offset, timestampMs })) });
+const times = ({ records }) => records.map(({ timestampMs }) => timestampMs);
+const unreadPartitions = ({ unread }) => unread.map(({ partition }) => partition);
+
+test('the newest records are found however they are spread over the partitions', async () => {
+  let state = 1;
+  const random = (bound) => (state = (state * 48_271) % 2_147_483_647) % bound;
+  for (let run = 0; run < 300; run++) {
+    const partitions = Array.from({ length: 1 + random(30) }, () => ({ records: [], end: 0 }));
+    const topic = fakeTopic(partitions);
+    let [now, result] = [0, undefined];
+    for (let refresh = 0; refresh < 3; refresh++) {
+      const busy = 1 + random(partitions.length);
+      for (let i = random(100); i > 0; i--) {
+        const partition = partitions[random(busy)];
+        partition.records.push({ offset: partition.end, timestampMs: ++now });
+        partition.end += random(5) ? 1 : 1 + random(4);
+      }
+      result = await readNewest(topic, partitions.length, 10, result);
+      const expected = Array.from({ length: Math.min(now, 10) }, (_, i) => now - i);
+      assert.deepEqual([times(result), result.unread], [expected, []], `run ${run}`);
+    }
+  }
+});
+
+test('of 10,000 partitions, only those with the newest records are read', async () => {
+  const partitions = Array.from({ length: 10_000 }, (_, i) => log(0, 1, 2, 3, 4, 10 + ((i * 7) % 10_000)));
+  const topic = fakeTopic(partitions);
+  const result = await readNewest(topic, 10_000, 3);
+  assert.deepEqual(times(result), [10_009, 10_008, 10_007]);
+  assert.equal(topic.searched.size, 3);
+  const { steps } = topic;
+  assert.deepEqual(times(await readNewest(topic, 10_000, 3, result)), times(result));
+  assert.equal(topic.steps, steps);
+});
+
+test('a partition that could not be read is reported, and read once it is back', async () => {
+  const error = { message: 'no leader' };
+  const partitions = [log(1), { ...log(2), error }, { ...log(3), searchError: error }];
+  const first = await readNewest(fakeTopic(partitions), 3, 5);
+  assert.deepEqual([times(first), unreadPartitions(first)], [[1], [1, 2]]);
+  const second = await readNewest(fakeTopic([log(1), log(2), log(3)]), 3, 5, first);
+  assert.deepEqual([times(second), second.unread], [[3, 2, 1], []]);
+});
+
+test('huge records and huge gaps end the read, which says so', async () => {
+  const gap = fakeTopic([log(1), { ...log(2), end: 1e9 }]);
+  const beforeGap = await readNewest(gap, 2, 50);
+  assert.deepEqual([times(beforeGap), unreadPartitions(beforeGap), gap.steps], [[1], [1], 20]);
+  const huge = fakeTopic([{ ...log(...Array(100).keys()), recordBytes: 60e6 }]);
+  assert.deepEqual([unreadPartitions(await readNewest(huge, 1, 50)), huge.steps], [[0], 1]);
 });
 
 test('options survive their conversion to units', () => {

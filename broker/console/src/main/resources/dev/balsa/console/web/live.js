@@ -11,17 +11,25 @@ export const cluster = poll(
   async () => {
     const response = await read('ClusterService/GetCluster', { includePartitions: true });
     const topics = response.topicDetails;
-    const partitions = topics.flatMap((topic) => describePartitions(topic.name, topic.partitions));
+    for (const topic of topics) {
+      topic.status = topic.leaderlessPartitions
+        ? 'LEADERLESS'
+        : topic.underReplicatedPartitions
+          ? 'UNDER_REPLICATED'
+          : 'HEALTHY';
+    }
+    const partitions = topics.flatMap(describePartitions);
     return { ...response, topics, partitions, topicCount: response.topics, partitionCount: response.partitions };
   },
   { delayMs: healthDelayMs },
 );
 
-/** Adds `topic` and `status` to each PartitionReplication. */
-export function describePartitions(topic, partitions) {
+/** Adds `topic`, `internal` and `status` to each PartitionReplication of a topic. */
+export function describePartitions({ name, internal, partitions }) {
   for (const partition of partitions) {
     const isInSync = partition.replicas.every((replica) => replica.state === 'IN_SYNC');
-    partition.topic = topic;
+    partition.topic = name;
+    partition.internal = internal;
     partition.status = partition.leaderId < 0 ? 'LEADERLESS' : isInSync ? 'HEALTHY' : 'UNDER_REPLICATED';
   }
   return partitions;

@@ -1,6 +1,7 @@
 import { h, mount, redraw } from './dom.js';
 import { capitalize, clock } from './format.js';
 import { cluster } from './live.js';
+import { accessPage } from './pages/access.js';
 import { backupsPage } from './pages/backups.js';
 import { brokerPage, brokersPage } from './pages/brokers.js';
 import { electionsPage } from './pages/elections.js';
@@ -36,6 +37,11 @@ const SECTIONS = [
     label: 'Brokers',
     pages: { brokers: brokersPage, broker: brokerPage },
     icon: 'M2 2.5h12v4.5H2zM2 9h12v4.5H2zM4.5 4.75h.1M4.5 11.25h.1',
+  },
+  {
+    label: 'Users and ACLs',
+    pages: { access: accessPage },
+    icon: 'M3 7.5h10V14H3zM5 7.5V5a3 3 0 0 1 6 0v2.5M8 10v1.5',
   },
   { label: 'Backups', pages: { backups: backupsPage }, icon: 'M2 3h12v3H2zM3 6v7.5h10V6M6.5 9h3' },
   { label: 'Elections', pages: { elections: electionsPage }, icon: 'M3.5 14V2.5h9L10.5 6l2 3.5h-9' },

@@ -1,6 +1,7 @@
 // Reads and writes records. A source is `{ topic, topicId, partition, isolationLevel }`.
 import { apiError, change, read, sleep, unwrap } from './api.js';
 import { decode, fromBase64 } from './bytes.js';
+import { readNewest } from './newest.js';
 
 export const READ_UNCOMMITTED = 'ISOLATION_LEVEL_READ_UNCOMMITTED';
 export const READ_COMMITTED = 'ISOLATION_LEVEL_READ_COMMITTED';
@@ -13,6 +14,7 @@ export const ISOLATION_LEVELS = [
 const MAX_STEPS = 20;
 /** SearchRecords returns this much of a key. */
 const PREVIEW_BYTES = 256;
+const PARTITIONS_PER_REQUEST = 1_000;
 const LEADER_WAIT_MS = 5_000;
 const BACKOFF_MS = 200;
 /** Positions in the header of a record batch. */
@@ -34,9 +36,40 @@ export function summarize({ partition, record, truncated, valueBytes }) {
 }
 
 /** @param query as in ListOffsetsPartition */
-export async function findOffset({ topic, topicId, partition, isolationLevel }, query) {
-  const partitions = [{ target: { topic, partition }, topicId, ...query }];
-  return unwrap((await read('FetchService/ListOffsets', { partitions, isolationLevel })).offsets[0]).offset;
+async function listOffsets({ topic, topicId, isolationLevel }, numbers, query, signal) {
+  const offsets = [];
+  for (let i = 0; i < numbers.length; i += PARTITIONS_PER_REQUEST) {
+    const partitions = numbers
+      .slice(i, i + PARTITIONS_PER_REQUEST)
+      .map((partition) => ({ target: { topic, partition }, topicId, ...query }));
+    offsets.push(...(await read('FetchService/ListOffsets', { partitions, isolationLevel }, { signal })).offsets);
+  }
+  return offsets;
+}
+
+export const findOffset = async (source, query) =>
+  unwrap((await listOffsets(source, [source.partition], query))[0]).offset;
+
+/** Like `readNewest`, for a source without a partition. Marks the records behind an open transaction as unstable. */
+export async function readNewestRecords({ topic, topicId, isolationLevel }, partitionCount, size, previous, signal) {
+  const source = { topic, topicId, isolationLevel };
+  const api = {
+    listOffsets: (partitions, query) => listOffsets(source, partitions, query, signal),
+    async search(ranges, maxMatches) {
+      const response = await read('SearchService/SearchRecords', { ...source, ranges, maxMatches }, { signal });
+      return { ...response, matches: response.matches.map(summarize) };
+    },
+  };
+  const newest = await readNewest(api, partitionCount, size, previous);
+  // A record that was stable stays so.
+  const unsure = newest.records.filter(({ isUnstable = isolationLevel === READ_UNCOMMITTED }) => isUnstable);
+  const partitions = [...new Set(unsure.map(({ partition }) => partition))];
+  const stable = await listOffsets({ ...source, isolationLevel: READ_COMMITTED }, partitions, { latest: true }, signal);
+  for (const record of unsure) {
+    const { offset, error } = stable[partitions.indexOf(record.partition)];
+    if (!error) record.isUnstable = record.offset >= offset;
+  }
+  return { ...newest, partitionCount, isolationLevel };
 }
 
 /** `endOffset` is the end at the source's isolation level. The order of the calls keeps the offsets ascending. */

@@ -12,6 +12,7 @@ import {
   problemList,
   silentBrokers,
 } from '../widgets/health.js';
+import { foldButton, shown } from '../widgets/internal-topics.js';
 import { legend } from '../widgets/replica-map.js';
 import { numberColumn, table } from '../widgets/table.js';
 import { electionTable } from './elections.js';
@@ -91,6 +92,16 @@ export function brokerPage(parameters, signal) {
     );
   }
 
+  function partitions(data) {
+    const own = data.partitions.filter(({ replicas }) => replicas.some(isOwn));
+    return card(
+      'Partitions',
+      [foldButton(own, 'partition'), legend()],
+      omittedPartitions(data),
+      partitionList(shown(own), empty(own.length ? 'Only replicas of internal topics' : 'No replicas')),
+    );
+  }
+
   const view = (broker, data) => [
     summary(broker, data),
     loaded(activity, (series) => charts(series, broker)),
@@ -100,15 +111,7 @@ export function brokerPage(parameters, signal) {
         null,
         loaded(disks, ({ directories }) => diskList(directories)),
       ),
-    card(
-      'Partitions',
-      legend(),
-      omittedPartitions(data),
-      partitionList(
-        data.partitions.filter(({ replicas }) => replicas.some(isOwn)),
-        empty('No replicas'),
-      ),
-    ),
+    partitions(data),
     card(
       'Leader changes',
       null,

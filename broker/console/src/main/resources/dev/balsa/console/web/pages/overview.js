@@ -11,6 +11,7 @@ import {
   problemList,
   silentBrokers,
 } from '../widgets/health.js';
+import { foldButton, shownOnMap } from '../widgets/internal-topics.js';
 import { reassignments } from '../widgets/reassignments.js';
 import { legend, replicaMap } from '../widgets/replica-map.js';
 import { timeline, timelineLegend } from '../widgets/timeline.js';
@@ -33,15 +34,15 @@ export function overviewPage(_, signal) {
       health(data, activity.error ? null : activity.data?.traffic),
       card(
         'Leaders and replicas',
-        data.partitions.length > 0 && legend(),
+        [foldButton(data.partitions, 'partition'), data.partitions.length > 0 && legend()],
         omittedPartitions(data),
         h(
           'div.brokers',
           null,
           data.brokers.map((broker) => brokerPanel(broker, brokerActivity(activity.data, broker.id), data, map)),
         ),
-        data.partitions.length === 0 && empty('No topics yet', 'Create one with `balsa topic create NAME`.'),
-        map.tooltip(data.partitions),
+        shownOnMap(data).topics.length === 0 && empty('No topics yet', 'Create one with `balsa topic create NAME`.'),
+        map.tooltip(shownOnMap(data).partitions),
       ),
       moves(data),
       h(
@@ -119,6 +120,7 @@ function health({ problems, warnings, brokers, topics, topicCount, partitionCoun
 }
 
 function brokerPanel(broker, own, data, map) {
+  const mapped = shownOnMap(data);
   const details = broker.alive
     ? [
         own?.fsyncMs.at(-1) >= 0 && `fsync ${duration(own.fsyncMs.at(-1))}`,
@@ -140,7 +142,7 @@ function brokerPanel(broker, own, data, map) {
         broker.controllerOnly ? 'hosts no partitions' : `leads ${count(broker.leaders)} of ${count(broker.replicas)}`,
       ),
     ),
-    data.partitions.length > 0 && !broker.controllerOnly && (fitsTiles(data) ? map.grid : topicBars)(broker, data),
+    mapped.partitions.length > 0 && !broker.controllerOnly && (fitsTiles(data) ? map.grid : topicBars)(broker, mapped),
     h('p', null, [broker.endpoint, broker.rack && `rack ${broker.rack}`].filter(Boolean).join(' · ')),
     h('p', null, details.filter(Boolean).join(' · ') || 'no metrics'),
   );

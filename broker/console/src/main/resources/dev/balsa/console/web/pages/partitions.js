@@ -15,6 +15,7 @@ import {
   stateBadge,
 } from '../widgets/basics.js';
 import { omittedPartitions } from '../widgets/health.js';
+import { foldButton, shown } from '../widgets/internal-topics.js';
 import { legend, replicaKind, replicaText } from '../widgets/replica-map.js';
 import { numberColumn, table } from '../widgets/table.js';
 
@@ -57,7 +58,7 @@ export const partitionTable = (pageSize, moreColumns = []) =>
 export function partitionsPage(parameters) {
   const inputs = { filter: '', onlyProblems: parameters.has('problems'), leader: '' };
   const list = partitionTable();
-  const isShown = (partition) =>
+  const isMatch = (partition) =>
     matches(partitionName(partition), inputs) &&
     (!inputs.onlyProblems || partition.status !== 'HEALTHY') &&
     (inputs.leader === '' || partition.leaderId === Number(inputs.leader));
@@ -73,10 +74,11 @@ export function partitionsPage(parameters) {
         search('Filter partitions', inputs),
       ),
       loaded(cluster, ({ partitions }) => {
-        const rows = partitions.filter(isShown);
+        const matching = partitions.filter(isMatch);
+        const rows = shown(matching);
         return card(
           plural(rows.length, 'partition'),
-          legend(),
+          [foldButton(matching, 'partition'), legend()],
           omittedPartitions(cluster.data),
           list(
             rows,

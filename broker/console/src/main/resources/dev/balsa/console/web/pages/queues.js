@@ -12,6 +12,7 @@ import {
   link,
   loaded,
   matches,
+  muted,
   notice,
   outcome,
   partitionLink,
@@ -20,6 +21,7 @@ import {
 import { numberColumn, table } from '../widgets/table.js';
 
 const MAX_PROBLEMS = 5;
+const REDRIVE_NOTE = ' (redrive: its backlog is the dead letters that have not been sent back)';
 
 const topicLink = (name) => link(name, 'topic', { name });
 const countColumn = (label, field) => numberColumn(label, ({ error, counts }) => (error ? null : counts[field]));
@@ -34,7 +36,7 @@ export function queuesPage(_, signal) {
   });
   const queues = table([
     { label: 'Group', class: 'name', cell: ({ group, topic }) => link(reveal(group), 'queue', { group, topic }) },
-    { label: 'Topic', class: 'name', cell: ({ topic }) => topicLink(topic) },
+    { label: 'Topic', class: 'name', cell: ({ topic, redrive }) => [topicLink(topic), redrive && muted(REDRIVE_NOTE)] },
     {
       ...countColumn('Backlog', 'backlog'),
       cell: (queue) => [count(queue.counts.backlog), missing(queue) && h('span.bad', null, ` ${missing(queue)}`)],
@@ -135,7 +137,11 @@ export function queuePage(parameters, signal) {
       reveal(group),
       {
         parent: link('Queues', 'queues'),
-        detail: ['On ', topicLink(topic), queue.data?.keyOrdered && ', in key order'],
+        detail: [
+          'On ',
+          topicLink(topic),
+          queue.data?.redrive ? REDRIVE_NOTE : queue.data?.keyOrdered && ', in key order',
+        ],
       },
       queue.data?.deadLetterTopic && button('Redrive dead letters', openRedrive),
     ),

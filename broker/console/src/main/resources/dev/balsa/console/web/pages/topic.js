@@ -56,7 +56,7 @@ export function topicPage(parameters, signal) {
   const replication = poll(
     async () =>
       checkedPartitions() ??
-      describePartitions(name, (await read('ClusterService/DescribeReplication', { topic: name })).partitions),
+      describePartitions({ ...(await read('ClusterService/DescribeReplication', { topic: name })), name, internal }),
     { signal, delayMs: healthDelayMs },
   );
 
@@ -71,8 +71,8 @@ export function topicPage(parameters, signal) {
   /** Each creates a view of the partitions. */
   const tabs = {
     Records(source, partitions) {
-      const partition = parameters.get('partition') ?? partitions.find((row) => records(row) > 0)?.partition ?? 0;
-      const browser = recordBrowser({ ...source, partition, offset: parameters.get('offset') }, signal);
+      const [partition, offset] = [parameters.get('partition'), parameters.get('offset')];
+      const browser = recordBrowser({ ...source, partition, offset }, partitions.length, signal);
       return ({ length }) => browser(length);
     },
     Search(source) {

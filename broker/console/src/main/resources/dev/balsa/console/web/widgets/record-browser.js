@@ -2,7 +2,14 @@ import { sleep } from '../api.js';
 import { h, redraw } from '../dom.js';
 import { count, inputTime } from '../format.js';
 import { fillBackward } from '../paging.js';
-import { findOffset, ISOLATION_LEVELS, READ_UNCOMMITTED, readBounds, readRange } from '../records.js';
+import {
+  findOffset,
+  ISOLATION_LEVELS,
+  READ_UNCOMMITTED,
+  readBounds,
+  readNewestRecords,
+  readRange,
+} from '../records.js';
 import {
   badge,
   button,
@@ -17,6 +24,7 @@ import {
   notice,
   spinner,
 } from './basics.js';
+import { newestRecords } from './newest-records.js';
 import { produceForm } from './produce-form.js';
 import { recordList } from './record-list.js';
 
@@ -29,10 +37,13 @@ const STARTS = [
   ['time', 'Time'],
 ];
 
-/** Creates the view of one topic's records. It takes the number of partitions. */
-export function recordBrowser({ topic, topicId, partition, offset }, signal) {
+/**
+ * Creates the view of one partition's records, or of the newest records of all partitions if `partition` is null. The
+ * view takes the current number of partitions.
+ */
+export function recordBrowser({ topic, topicId, partition, offset }, partitionCount, signal) {
   const inputs = {
-    partition: String(partition),
+    partition: partition ?? (offset || partitionCount === 1 ? '0' : ''),
     start: offset ? 'offset' : 'newest',
     offset: offset ?? '0',
     time: '',
@@ -46,88 +57,109 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
   let isLoading = false;
   let error = null;
   let producer = null;
-  /** Identifies the latest read, so that earlier ones stop. */
-  let generation = 0;
+  /** Aborts when the user leaves or a later read starts. */
+  let current;
+  let reading = new AbortController();
+  const showsAll = () => source.partition === null;
 
   /**
    * Reads a page from `offset` or `timestampMs`, but from at most `last` offsets before the end. Returns null if a later
    * read has started.
    */
   async function read({ offset = 0, timestampMs, last = Infinity }, untilOffset = Infinity, knownBounds) {
-    const [own, from] = [generation, source];
+    const [own, from] = [current, source];
     const bounds = knownBounds ?? (await readBounds(from));
     const { logStartOffset, endOffset } = bounds;
     const wanted = timestampMs === undefined ? offset : await findOffset(from, { timestampMs });
     const fromOffset = Math.max(logStartOffset, endOffset - last, wanted < 0 ? endOffset : Math.min(wanted, endOffset));
     const range = await readRange(from, fromOffset, Math.min(untilOffset, endOffset), PAGE_SIZE);
-    return own !== generation || signal.aborted ? null : { ...bounds, ...range, fromOffset };
+    return own.aborted ? null : { ...bounds, ...range, fromOffset };
   }
 
-  async function load(start, untilOffset) {
-    const own = ++generation;
+  async function readPage(start, untilOffset) {
     const isNewestFirst = inputs.start === 'newest';
+    let result = await read(start, untilOffset);
+    if (result && (start.last || untilOffset)) {
+      result = await fillBackward(result, PAGE_SIZE, (offset, until) => read({ offset }, until, result));
+    }
+    return result && { ...result, isNewestFirst };
+  }
+
+  /** Appends new records. If they arrive faster than a page per interval, it skips to the newest. */
+  async function extendPage() {
+    const more = await read({ offset: page?.nextOffset, last: PAGE_SIZE });
+    if (!more) return null;
+    const kept = more.fromOffset === page?.nextOffset ? page.records : [];
+    const records = [...kept, ...more.records].slice(-PAGE_SIZE);
+    return { ...more, records, fromOffset: records[0]?.offset ?? more.fromOffset, isNewestFirst: true };
+  }
+
+  const readAll = (previous) => readNewestRecords(source, partitionCount, PAGE_SIZE, previous, current);
+
+  async function load(readFirst) {
+    reading.abort();
+    reading = new AbortController();
+    const own = (current = AbortSignal.any([reading.signal, signal]));
     isLoading = true;
     error = null;
     rows.close();
-    try {
-      let result = await read(start, untilOffset);
-      if (result && (start.last || untilOffset)) {
-        result = await fillBackward(result, PAGE_SIZE, (offset, until) => read({ offset }, until, result));
-      }
-      if (!result) return;
-      page = { ...result, isNewestFirst };
-    } catch (caught) {
-      if (own !== generation) return;
-      page = null;
-      error = caught;
-    }
+    const result = await readFirst().then(
+      (first) => [first, null],
+      (caught) => [null, caught],
+    );
+    if (own.aborted) return;
+    [page, error] = result;
     isLoading = false;
     redraw();
     follow(own);
   }
 
-  /** Appends new records. If they arrive faster than a page per interval, it skips to the newest. */
   async function follow(own) {
     for (;;) {
-      await sleep(FOLLOW_INTERVAL_MS);
-      if (!inputs.follow || own !== generation || signal.aborted) return;
+      // Each refresh of all partitions asks every leader for its end offset.
+      await sleep(FOLLOW_INTERVAL_MS + (showsAll() ? partitionCount : 0));
+      if (!inputs.follow || own.aborted) return;
       if (document.hidden || rows.isOpen()) continue;
       try {
-        const more = await read({ offset: page?.nextOffset, last: PAGE_SIZE });
-        if (!more || !inputs.follow) return;
-        const kept = more.fromOffset === page?.nextOffset ? page.records : [];
-        const records = [...kept, ...more.records].slice(-PAGE_SIZE);
-        page = { ...more, records, fromOffset: records[0]?.offset ?? more.fromOffset, isNewestFirst: true };
-        error = null;
+        const extended = await (showsAll() ? readAll(page ?? undefined) : extendPage());
+        if (own.aborted || !inputs.follow) return;
+        [page, error] = [extended, null];
       } catch (caught) {
-        if (own === generation) error = caught;
+        if (!own.aborted) error = caught;
       }
       redraw();
     }
   }
 
   function seek() {
+    const isAll = inputs.partition === '';
+    if (isAll) inputs.start = 'newest';
     if (inputs.start !== 'newest') inputs.follow = false;
     if (inputs.start === 'time') inputs.time ||= inputTime(Date.now() - 60_000);
-    source = { topic, topicId, partition: Number(inputs.partition), isolationLevel: inputs.isolationLevel };
+    source = {
+      topic,
+      topicId,
+      partition: isAll ? null : Number(inputs.partition),
+      isolationLevel: inputs.isolationLevel,
+    };
     const starts = {
       newest: { last: PAGE_SIZE },
       oldest: {},
       offset: { offset: Number(inputs.offset) },
       time: { timestampMs: Math.max(0, new Date(inputs.time).getTime()) },
     };
-    load(starts[inputs.start]);
+    load(isAll ? readAll : () => readPage(starts[inputs.start]));
   }
 
   function seekToNewest(partition = inputs.partition) {
-    inputs.partition = String(partition);
+    if (!showsAll()) inputs.partition = String(partition);
     inputs.start = 'newest';
     seek();
   }
 
   function showPage(start, untilOffset) {
     inputs.follow = false;
-    load(start, untilOffset);
+    load(() => readPage(start, untilOffset));
   }
 
   const toolbar = (partitions) =>
@@ -140,12 +172,12 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
           type: 'number',
           min: 0,
           max: partitions - 1,
-          required: true,
-          onChange: () => /^\d+$/.test(inputs.partition) && inputs.partition < partitions && seek(),
+          placeholder: 'All',
+          onChange: () => /^\d*$/.test(inputs.partition) && inputs.partition < partitions && seek(),
         }),
       ),
       choice('Isolation level', inputs, 'isolationLevel', ISOLATION_LEVELS, seek),
-      choice('Start at', inputs, 'start', STARTS, seek),
+      !showsAll() && choice('Start at', inputs, 'start', STARTS, seek),
       inputs.start === 'offset' &&
         field('First offset', input(inputs, 'offset', { type: 'number', min: 0, required: true, class: 'wide' })),
       inputs.start === 'time' &&
@@ -156,11 +188,17 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
 
   function list() {
     if (!page) return error ? failure(error, seek) : spinner();
-    const { records, fromOffset, nextOffset, endOffset, logStartOffset, lastStableOffset, highWatermark } = page;
     return h(
       'div',
       { class: isLoading && 'stale', 'aria-busy': String(isLoading) },
       error && notice('warn', `Retrying: ${error.message}`),
+      page.unread ? newestRecords(page, rows) : partitionRecords(),
+    );
+  }
+
+  function partitionRecords() {
+    const { records, fromOffset, nextOffset, endOffset, logStartOffset, lastStableOffset, highWatermark } = page;
+    return [
       records.length === 0
         ? noRecords(page)
         : rows.view(page.isNewestFirst ? records.toReversed() : records, { lastStableOffset }),
@@ -177,11 +215,11 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
         }),
         button('Newer', () => showPage({ offset: nextOffset }), { disabled: nextOffset >= endOffset }),
       ),
-    );
+    ];
   }
 
   seek();
-  return (partitions) => [
+  const view = (partitions) => [
     producer?.(partitions),
     card(
       'Records',
@@ -195,6 +233,7 @@ export function recordBrowser({ topic, topicId, partition, offset }, signal) {
       list(),
     ),
   ];
+  return (partitions) => view((partitionCount = partitions));
 }
 
 function noRecords({ fromOffset, nextOffset, endOffset, logStartOffset, highWatermark }) {

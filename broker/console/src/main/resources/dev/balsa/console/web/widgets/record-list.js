@@ -25,10 +25,10 @@ function content(data, highlight) {
 }
 
 /** Creates a table of records, one of which may be open. */
-export function recordList({ topic, topicId }, { showsPartition = false } = {}) {
+export function recordList({ topic, topicId }) {
   let selected = null;
 
-  function row(record, { lastStableOffset = Infinity, highlight }) {
+  function row(record, { showsPartition, lastStableOffset = Infinity, highlight }) {
     const { partition, offset } = record;
     const address = { topic, partition, offset, topicId };
     const isSelected = selected?.partition === partition && selected.offset === offset;
@@ -50,7 +50,7 @@ export function recordList({ topic, topicId }, { showsPartition = false } = {}) 
         h(
           'td.number.optional',
           null,
-          offset >= lastStableOffset && tag('unstable'),
+          (record.isUnstable || offset >= lastStableOffset) && tag('unstable'),
           record.hasHeaders && tag('headers'),
         ),
         h('td.number.muted.optional', null, bytes(record.value?.size)),
@@ -59,22 +59,23 @@ export function recordList({ topic, topicId }, { showsPartition = false } = {}) 
     ];
   }
 
-  const header = h(
-    'tr',
-    null,
-    showsPartition && h('th.number.partition', null, 'Partition'),
-    h('th.number.offset', null, 'Offset'),
-    h('th.timestamp.optional', null, 'Timestamp'),
-    h('th.key', null, 'Key'),
-    h('th', null, 'Value'),
-    h('th.attributes.optional', { 'aria-label': 'Attributes' }),
-    h('th.number.size.optional', null, 'Size'),
-  );
+  const header = ({ showsPartition }) =>
+    h(
+      'tr',
+      null,
+      showsPartition && h('th.number.partition', null, 'Partition'),
+      h('th.number.offset', null, 'Offset'),
+      h('th.timestamp.optional', null, 'Timestamp'),
+      h('th.key', null, 'Key'),
+      h('th', null, 'Value'),
+      h('th.attributes.optional', { 'aria-label': 'Attributes' }),
+      h('th.number.size.optional', null, 'Size'),
+    );
 
   return {
     isOpen: () => selected !== null,
     close: () => (selected = null),
-    /** @param options `lastStableOffset`, and `highlight`, a regular expression */
+    /** @param options `showsPartition`, `lastStableOffset`, and `highlight`, a regular expression */
     view: (records, options) =>
       h(
         'div.scroll',
@@ -82,7 +83,7 @@ export function recordList({ topic, topicId }, { showsPartition = false } = {}) 
         h(
           'table.records',
           null,
-          h('thead', null, header),
+          h('thead', null, header(options)),
           h(
             'tbody',
             null,

@@ -33,7 +33,7 @@ export function recordSearch({ topic, topicId }, parameters, leaving) {
   const inputs = { maxBytes: 1e10 };
   for (const name in QUERY) inputs[name] = parameters.get(name) ?? QUERY[name];
   for (const name of ['from', 'to']) inputs[name] &&= inputTime(Number(inputs[name]));
-  const list = recordList({ topic, topicId }, { showsPartition: true });
+  const list = recordList({ topic, topicId });
   let search = null;
   let rows = [];
   let highlight;
@@ -107,7 +107,7 @@ export function recordSearch({ topic, topicId }, parameters, leaving) {
       ),
       waiting && notice('warn', `Waiting for partition ${waiting.partition}: ${waiting.error.message}`),
       rows.length > 0
-        ? list.view(rows, { highlight })
+        ? list.view(rows, { showsPartition: true, highlight })
         : empty(state === 'complete' ? 'No record matches' : 'No match so far'),
     ];
   }
