@@ -1,6 +1,6 @@
 Third-party software in Balsa
 
-The directory lib holds the following libraries as their authors published them. Each is used under the licence that is
+The directory lib holds the following libraries. Each is used under the licence that is
 named here, or under one of them if there are several. A library's own LICENSE and NOTICE files are inside its jar.
 
 Some jars embed other software: grpc-netty-shaded has Netty and BoringSSL; rocksdbjni has RocksDB and its compression

@@ -21,7 +21,8 @@
     <balsa.test.forks>1</balsa.test.forks>
   </properties>
 
-  <!-- This jar joins the class path of other people's tests, so it must bring nothing with it. -->
+  <!-- This jar joins the class path of other people's tests, so it must bring no classes with it.
+       deploy/platform/packages adds the dependency on the distribution to the released POM. -->
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -4,6 +4,7 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { bundledLauncher, PLATFORM_PACKAGE } from './distribution.js';
 
 const MAX_OUTPUT_CHARS = 20_000;
 const RUNNER_POLL_MS = 500;
@@ -69,11 +70,12 @@ export class Control {
 /** The cluster ends when its standard input closes, and so cannot outlive this process. */
 async function start(args, onExit) {
   const home = process.env.BALSA_HOME;
-  const launcher = home ? join(home, 'bin', 'balsa') : 'balsa';
+  const launcher = home ? join(home, 'bin', 'balsa') : (bundledLauncher() ?? 'balsa');
   const child = spawn(launcher, ['test-cluster', ...args]);
   child.on('close', onExit);
   await once(child, 'spawn').catch((cause) => {
-    const problem = home ? `BALSA_HOME is ${home}, which has no executable bin/balsa` : 'balsa is not on the PATH';
+    const missing = `${PLATFORM_PACKAGE} is not installed, and balsa is not on the PATH`;
+    const problem = home ? `BALSA_HOME is ${home}, which has no executable bin/balsa` : missing;
     const message = `${problem}; set BALSA_HOME to the directory of a Balsa distribution`;
     throw new ControlError(message, 'unavailable', { cause });
   });

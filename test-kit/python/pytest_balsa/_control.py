@@ -9,6 +9,8 @@ from http.client import HTTPConnection, HTTPException
 from typing import Any
 from urllib.parse import urlsplit
 
+from ._distribution import bundled_launcher
+
 
 class ControlError(Exception):
     """The cluster has rejected a request, or cannot be used. code is the control API's, or "unavailable"."""
@@ -64,9 +66,10 @@ class Control:
 
 def _launcher() -> str:
     home = os.environ.get("BALSA_HOME")
-    if found := shutil.which(os.path.join(home, "bin", "balsa") if home else "balsa"):
+    if found := shutil.which(os.path.join(home, "bin", "balsa") if home else bundled_launcher() or "balsa"):
         return found
-    problem = f"BALSA_HOME is {home}, which has no bin/balsa" if home else "balsa is not on the PATH"
+    missing = "this pytest-balsa has no distribution for this platform, and balsa is not on the PATH"
+    problem = f"BALSA_HOME is {home}, which has no bin/balsa" if home else missing
     raise ControlError(f"{problem}; set BALSA_HOME to the directory of a Balsa distribution")
 
 

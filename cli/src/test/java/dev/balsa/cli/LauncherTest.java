@@ -70,6 +70,22 @@ class LauncherTest {
         assertEquals("C.UTF-8\n", Files.readString(directory.resolve("a jdk/locale")));
     }
 
+    @Test
+    void prefersTheBundledRuntime() throws IOException {
+        script(directory.resolve("an installation/runtime/bin/java"), "echo bundled");
+
+        assertEquals(List.of("bundled"), launch("25", "produce"));
+    }
+
+    @Test
+    void namesThePlatformOfARuntimeThatDoesNotRun() throws IOException {
+        script(directory.resolve("an installation/runtime/bin/java"), "echo 'Exec format error' >&2; exit 126");
+        Files.writeString(directory.resolve("an installation/runtime/platform"), "macos-aarch64\n");
+
+        String error = launch("25", "produce").getFirst();
+        assertTrue(error.matches("error: this Balsa is for macos-aarch64, .*: Exec format error"), error);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"24.0.2", "1.8.0_402", ""})
     void skipsAnOlderJdk(String version) throws IOException {

@@ -45,6 +45,12 @@ public final class SpeedUpCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.FAILED, "not running from a Balsa installation", "bin/balsa of a distribution");
         }
+        if (!Files.isWritable(Files.exists(cacheDirectory) ? cacheDirectory : cacheDirectory.resolveSibling("."))) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    cacheDirectory + " cannot be written",
+                    "run this as the owner of the installation, or continue without the cache; only startup is slower");
+        }
         RocksLibrary.extractTo(cacheDirectory);
         Path directory = Files.createTempDirectory("balsa-speed-up");
         try {

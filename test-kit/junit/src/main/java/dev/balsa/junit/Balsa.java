@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #start()} starts one without JUnit.
  *
  * <p>The cluster runs in its own process, from the distribution that the system property {@code balsa.home} or the
- * environment variable {@code BALSA_HOME} names, or else from {@code balsa} on the {@code PATH}. If {@code
- * BALSA_CONTROL} is the address of a running test cluster, that one is used instead, whatever its options are.
+ * environment variable {@code BALSA_HOME} names, or else from the artifact {@code balsa-distribution}, or else from
+ * {@code balsa} on the {@code PATH}. If {@code BALSA_CONTROL} is the address of a running test cluster, that one is
+ * used instead, whatever its options are.
  *
  * <p>Methods block until they have taken effect, and throw {@link TestClusterException} if they cannot. Thread-safe.
  */

@@ -33,12 +33,35 @@ record Settings(Properties properties, Map<String, String> environment) {
             }
             return command;
         }
+        return new BundledDistribution(Settings.class.getClassLoader(), platform())
+                .launcher(cache())
+                .or(this::commandOnPath)
+                .orElseThrow(() -> TestClusterException.unavailable(
+                        "dev.balsa:balsa-distribution with the classifier " + platform()
+                                + " is not on the class path, and balsa is not on the PATH; " + REMEDY,
+                        null));
+    }
+
+    private Optional<Path> commandOnPath() {
         return Arrays.stream(environment.getOrDefault("PATH", "").split(File.pathSeparator))
                 .filter(directory -> !directory.isEmpty())
                 .map(directory -> Path.of(directory, "balsa"))
                 .filter(Settings::isProgram)
-                .findFirst()
-                .orElseThrow(() -> TestClusterException.unavailable("balsa is not on the PATH; " + REMEDY, null));
+                .findFirst();
+    }
+
+    private String platform() {
+        String system =
+                properties.getProperty("os.name", "").toLowerCase(Locale.ROOT).replace("mac os x", "macos");
+        return system + "-" + properties.getProperty("os.arch", "").replace("amd64", "x86_64");
+    }
+
+    private Path cache() {
+        return get("balsa.cache")
+                .map(Path::of)
+                .or(() -> get("xdg.cache.home").map(directory -> Path.of(directory, "balsa")))
+                .orElse(Path.of(properties.getProperty("user.home", ""), ".cache", "balsa"))
+                .toAbsolutePath();
     }
 
     Path reportDirectory() {
