@@ -1,5 +1,5 @@
 # Runs the gate for every change. In parallel jobs, it also runs the parts of `.ci/run full` that a pull request affects,
-# and every night all of them, with new seeds.
+# and every night all of them, with new seeds. One more job follows two tutorials on macOS.
 name: CI
 
 on:
@@ -81,3 +81,29 @@ jobs:
             **/target/surefire-reports
             **/target/clusters/**/*.log
             **/target/clusters/**/*.jsonl
+
+  # The first hour on macOS, with the system's bash 3.2: a new checkout, and then the archive that is built from it.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - run: |
+          python3 -m pip install -r examples/testing/python/requirements.txt
+          echo "PYTHON=$(command -v python3)" >>"$GITHUB_ENV"
+          mkdir "$RUNNER_TEMP/bin" && ln -s /bin/bash "$RUNNER_TEMP/bin"
+          echo "$RUNNER_TEMP/bin" >>"$GITHUB_PATH"
+      - run: ./balsa --version
+      - run: system-tests/tutorials/run run-a-cluster
+      - run: |
+          mkdir "$RUNNER_TEMP/balsa"
+          tar -xzf "$(deploy/platform/archive deploy/target/balsa target)" --strip-components 1 -C "$RUNNER_TEMP/balsa"
+          BALSA_HOME=$RUNNER_TEMP/balsa system-tests/tutorials/run test-a-service

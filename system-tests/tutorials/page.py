@@ -80,7 +80,7 @@ def write_programs(directory, port, up_options):
     balsa = Path(os.environ["BALSA_HOME"], "bin/balsa") if "BALSA_HOME" in os.environ else ROOT / "balsa"
     programs = {
         "balsa": f'[ "$1" != up ] || set -- "$@" --port {port} {up_options}\nexec {shlex.quote(str(balsa))} "$@"',
-        "python3": 'exec /usr/bin/python3 "$@"',
+        "python3": 'exec "${PYTHON:-/usr/bin/python3}" "$@"',
     }
     directory.mkdir()
     for name, script in programs.items():
