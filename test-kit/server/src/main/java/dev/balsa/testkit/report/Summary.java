@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  */
 public record Summary(long seed, List<Trial> trials) {
     private static final int OUTPUT_LINES = 8;
+    private static final int OUTPUT_CHARS = 240;
 
     /**
      * One defect, and the runs that have shown it.
@@ -150,7 +151,9 @@ public record Summary(long seed, List<Trial> trials) {
         }
         List<String> output = first.output().lines().toList();
         for (int i = Math.max(0, output.size() - OUTPUT_LINES), start = i; i < output.size(); i++) {
-            lines.add((i == start ? "  output: " : "          ") + output.get(i));
+            String line = output.get(i);
+            lines.add((i == start ? "  output: " : "          ")
+                    + (line.length() > OUTPUT_CHARS ? line.substring(0, OUTPUT_CHARS) + "..." : line));
         }
         lines.add("  see:    " + directory.resolve(first.name() + ".html"));
         lines.add("  repeat: " + first.command());

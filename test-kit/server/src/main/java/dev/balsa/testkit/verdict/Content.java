@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,9 +42,10 @@ record Content(long key, long value) {
         }
     }
 
-    /** Returns the start of the value for messages, as {@code key=value} if there is a key. */
+    /** Returns the start of the value for messages, as {@code key=value} if there is a key that differs from it. */
     static String preview(BatchRecord record) {
-        return (record.key() == null ? "" : preview(record.key()) + "=") + preview(record.value());
+        return (record.key() == null || Objects.equals(record.key(), record.value()) ? "" : preview(record.key()) + "=")
+                + preview(record.value());
     }
 
     private static String preview(@Nullable ByteBuffer shown) {
