@@ -32,7 +32,7 @@
 
   @for(var problem : summary.problems())
     !{var first = problem.trials().getFirst();}
-    <h2>Under @for(var trial : problem.trials())<a href="${trial.name()}.html">${trial.name()}</a> @endfor</h2>
+    <h2>Under @for(var trial : problem.trials())@if(trial != first), @endif<a href="${trial.name()}.html">${trial.name()}</a>@endfor</h2>
     @if(problem.findings().isEmpty())<div class="finding"><p>${first.detail()}</p></div>@endif
     @for(var finding : problem.findings())
       @template.finding(finding = finding, isAllowed = problem.isAllowed(), links = false)

@@ -59,7 +59,7 @@ public record Input(String topic, List<Topics.Input> records) {
         return new Input(
                 topic,
                 IntStream.range(0, count)
-                        .mapToObj(index -> id.generate(topic + "-" + (index + 1), index % partitions))
+                        .mapToObj(index -> id.generate(topic + "_" + (index + 1), index % partitions))
                         .toList());
     }
 

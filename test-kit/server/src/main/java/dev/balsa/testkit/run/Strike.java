@@ -167,7 +167,7 @@ final class Strike {
             }
             case EXPIRE_SESSION -> {
                 int before = evidence.mark();
-                boolean hasExpired = supervisor.expireSessions();
+                boolean hasExpired = supervisor.expireSessions(fault -> evidence.onFault(fault, true));
                 rule.release(false);
                 awaitJoin(supervisor, before, hasExpired ? REJOIN_TIMEOUT : Duration.ZERO);
             }

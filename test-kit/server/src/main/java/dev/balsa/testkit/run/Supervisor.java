@@ -13,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -101,22 +102,22 @@ final class Supervisor implements AutoCloseable {
     void restart() {
         // This spares the wait for the dead member's session. The members of two instances cannot be told apart.
         if (second == null) {
-            var _ = expireSessions();
+            var _ = expireSessions(kit.evidence()::onSessionsOfDeadProgram);
         }
         restartNanos = null;
         kit.evidence().activity().forgetReads();
         first = start(1);
     }
 
-    /** Returns false if no group has a member. */
-    boolean expireSessions() {
+    /**
+     * @param timeline gets a description before each group's members are removed
+     * @return false if no group has a member
+     */
+    boolean expireSessions(Consumer<String> timeline) {
         boolean hasExpired = false;
         for (DescribeGroupResponse group : kit.groups().withMembers()) {
-            kit.evidence()
-                    .onFault(
-                            "expire_session of " + Groups.members(group) + " in group "
-                                    + Arguments.quoted(group.getGroup()),
-                            true);
+            timeline.accept(
+                    "expire_session of " + Groups.members(group) + " in group " + Arguments.quoted(group.getGroup()));
             group.getMembersList().forEach(member -> kit.groups().expire(group.getGroup(), member.getMemberId()));
             hasExpired = true;
         }

@@ -129,6 +129,12 @@ public final class Evidence {
         }
     }
 
+    /** Records the removal of members whose process has ended. That is no fault, but it excuses repeated processing. */
+    public synchronized void onSessionsOfDeadProgram(String description) {
+        consumption.hasDisturbedCommits = true;
+        onRecovery(description);
+    }
+
     /** Records a start or an exit of the program under test. */
     public synchronized void onProcess(String description) {
         if (admit(1)) {

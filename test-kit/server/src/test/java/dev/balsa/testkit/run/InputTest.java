@@ -37,7 +37,7 @@ class InputTest {
         Input input = Input.of("orders", "1", 1, RecordId.parse("/order/a~1b"));
 
         assertEquals(
-                List.of(Topics.Input.of("orders-1", "{\"order\":{\"a/b\":\"orders-1\"}}", Map.of(), 0)),
+                List.of(Topics.Input.of("orders_1", "{\"order\":{\"a/b\":\"orders_1\"}}", Map.of(), 0)),
                 input.records());
     }
 
