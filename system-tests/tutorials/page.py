@@ -109,7 +109,8 @@ def followed(page, port, up_options="", afterwards=""):
             "PYTHONPATH": str(ROOT / "client/python"), "PYTHONDONTWRITEBYTECODE": "1",
             "no_proxy": f"127.0.0.1,localhost,{os.environ.get('no_proxy', '')}"}}
         outputs = [base / f"{number}.out" for number in range(len(found))]
-        script = "".join(f"{{\n{step.commands}}} >{output}\n" for step, output in zip(found, outputs))
+        script = "".join(f"printf '$ %s' {shlex.quote(step.commands)}\n{{\n{step.commands}}} >{output}\ntail -n 50 {output}\n"
+                         for step, output in zip(found, outputs))
         # In a group of its own, so that the commands which the page leaves in the background end with it.
         shell = subprocess.Popen(["bash", "-c", PRELUDE + script + afterwards], start_new_session=True, **options)
         try:
@@ -126,12 +127,11 @@ def followed(page, port, up_options="", afterwards=""):
 def compare(page, results, shell):
     problems = []
     for step, printed in results:
-        print(f"$ {step.commands}{printed[-4000:]}", flush=True)
         if step.promised is not None and not matches(step.promised, printed):
             problems.append(f"these commands:\n{step.commands}must print:\n{step.promised}but printed:\n{printed[-4000:]}")
     if shell.returncode != 0:
         ending = "timed out" if shell.returncode is None else f"failed with exit code {shell.returncode}"
-        problems.append(f"the last commands above {ending}")
+        problems.append(f"the last commands above {ending}, after this output:\n{results[-1][1][-4000:] if results else ''}")
     if problems:
         sys.exit("\n".join(f"error: {page.name}: {problem}" for problem in problems))
     print(f"{page.name}: {len(results)} blocks ran as the page says.", flush=True)
