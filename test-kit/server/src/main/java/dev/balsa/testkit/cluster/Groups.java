@@ -43,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Inspects and removes the consumer groups and transactions of a test cluster. Blocking and thread-safe. */
@@ -231,6 +232,17 @@ public final class Groups {
             names.addAll(member.getSubscription().getTopicsList());
             member.getAssignedList().forEach(assigned -> names.add(assigned.getTopic()));
         }
+        return names;
+    }
+
+    /** The topics that a consumer group subscribes to or has offsets for, or on which a share group has queues. */
+    public Set<String> topicsOf(String name) {
+        Optional<DescribeGroupResponse> group = find(name);
+        if (group.isEmpty()) {
+            return queues(name).stream().map(Queue::getTopic).collect(Collectors.toSet());
+        }
+        Set<String> names = subscriptions(group.get());
+        committed(name).keySet().forEach(partition -> names.add(partition.getTopic()));
         return names;
     }
 

@@ -14,6 +14,7 @@ import java.util.Set;
  * @param reportsProcessed whether it lists the records that it has processed; if a later run lists none, that is empty
  * @param reportsSent likewise for the records that it has written
  * @param leavesBacklog whether a job ends while records wait, which then says nothing under a fault either
+ * @param startup the time that a service took to ask for its input
  * @param longestPause the longest time for which a service made no progress
  */
 record Baseline(
@@ -23,5 +24,6 @@ record Baseline(
         boolean reportsSent,
         boolean leavesBacklog,
         Outputs outputs,
+        Duration startup,
         Duration duration,
         Duration longestPause) {}

@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -46,6 +45,14 @@ final class Run {
     /** How long a service without input runs before, under and after the fault. */
     private static final Duration UNFED_PHASE = Duration.ofSeconds(3);
 
+    /** Longer than the 30 s between the commits of Kafka Streams. */
+    private static final Duration SLOW_COMMIT = Duration.ofSeconds(35);
+    /** A service that has written nothing for this long, without faults, has written all of its output. */
+    private static final Duration OUTPUT_PAUSE = Duration.ofSeconds(3);
+
+    /** Ends the wait for a service that never stops writing. */
+    private static final int MAX_OUTPUT_WAITS = 15;
+
     private static final int MAX_RESTARTS_PER_PHASE = 5;
 
     private final TestKit kit;
@@ -64,9 +71,13 @@ final class Run {
     private final Map<Operation, Integer> counts = new EnumMap<>(Operation.class);
     private @Nullable Strike strike;
     private Optional<String> whyNotExercised = Optional.empty();
-    private boolean hasJobFailed;
+    private boolean hasFailed;
     private boolean leavesBacklog;
+    private Duration startup = Duration.ZERO;
     private Duration duration = Duration.ZERO;
+    /** The last wait for a service to catch up. */
+    private @Nullable ProgressChecker lastWait;
+
     private Duration longestPause = Duration.ZERO;
     private @Nullable Baseline observed;
 
@@ -181,21 +192,21 @@ final class Run {
         var _ = supervisor.await(() -> false);
         counts.putAll(successes());
         if (supervisor.isRunning()) {
-            hasJobFailed = true;
+            hasFailed = true;
             problems.add("still running after " + timeout().toSeconds() + " s");
             return;
         }
         int exitCode = supervisor.exitCode();
         kit.evidence().onProcess("exits with code " + exitCode);
-        hasJobFailed = exitCode != 0;
+        hasFailed = exitCode != 0;
         // Failing is the right response to a write that can never succeed.
-        if (hasJobFailed
+        if (hasFailed
                 && plan != null
                 && plan.scenario() == Scenario.PRODUCE_REJECTED
                 && fault != null
                 && fault.hasHit()) {
             notes.add("reported the error with exit code " + exitCode);
-        } else if (hasJobFailed) {
+        } else if (hasFailed) {
             problems.add("exit code " + exitCode);
         }
     }
@@ -220,12 +231,23 @@ final class Run {
         if (awaitReady(supervisor) && (isColdStart() || feed(supervisor, () -> false, Input.Part.WARM_UP))) {
             runUnderLoad(supervisor);
         }
+        if (stalls.isEmpty() && problems.isEmpty()) {
+            awaitOutput(supervisor);
+        }
         if (supervisor.isLate()) {
             problems.add("has not caught up after " + timeout().toSeconds() + " s");
         }
         supervisor.stop();
         problems.addAll(supervisor.problems());
+        if (lastWait != null && lastWait.awaitsCommitAtClose() && stalls.isEmpty()) {
+            stalls.addAll(lastWait.conclude());
+        }
+        if (plan != null && plan.scenario() == Scenario.FREEZE) {
+            supervisor.secondExitCode().ifPresent(code -> notes.add("the second instance exited with code " + code));
+        }
         List<Integer> exits = supervisor.exitCodes();
+        // A service without input can report a failed send only by exiting.
+        hasFailed = settings.inputs().isEmpty() && exits.stream().anyMatch(code -> code != 0);
         if (!exits.isEmpty()) {
             notes.add("restarted " + (exits.size() == 1 ? "once" : exits.size() + " times") + " after exit code "
                     + exits.getLast());
@@ -248,6 +270,9 @@ final class Run {
                 ? feed(supervisor, hasHit, Input.Part.WARM_UP, Input.Part.LOAD)
                 : feed(supervisor, hasHit, Input.Part.LOAD))) {
             return;
+        }
+        if (plan != null && plan.operation() == Operation.COMMIT && !successes().containsKey(Operation.COMMIT)) {
+            var _ = supervisor.await(SLOW_COMMIT, hasHit);
         }
         if (fault != null && fault.hasHit()) {
             fault.carryOut(supervisor);
@@ -279,6 +304,7 @@ final class Run {
         var _ = supervisor.await(
                 timeout, () -> isReady.getAsBoolean() || supervisor.exitCodes().size() >= MAX_RESTARTS_PER_PHASE);
         if (isReady.getAsBoolean()) {
+            startup = Collections.max(List.of(startup, supervisor.uptime()));
             var _ = supervisor.await(AFTER_FIRST_FETCH, () -> false);
             return true;
         }
@@ -318,12 +344,11 @@ final class Run {
                         true,
                         stallTimeout));
         int firstRestarts = supervisor.exitCodes().size();
-        AtomicInteger restarts = new AtomicInteger(firstRestarts);
+        lastWait = checker;
         AtomicReference<List<Finding>> found = new AtomicReference<>(List.of());
         boolean hasEnded = supervisor.await(() -> {
-            int exits = supervisor.exitCodes().size();
             // A start takes time, but a crash loop must not postpone its finding for ever.
-            if (restarts.getAndSet(exits) < exits && exits - firstRestarts < MAX_RESTARTS_PER_PHASE) {
+            if (isStarting(supervisor) && supervisor.exitCodes().size() - firstRestarts < MAX_RESTARTS_PER_PHASE) {
                 checker.restartTimeout();
             }
             if (condition.getAsBoolean()) {
@@ -339,6 +364,33 @@ final class Run {
         Set<String> allowed =
                 settings.checks().allowed().stream().map(Arguments::nameOf).collect(Collectors.toSet());
         return hasEnded && stalls.stream().allMatch(finding -> allowed.contains(finding.kind()));
+    }
+
+    private boolean isStarting(Supervisor supervisor) {
+        Duration usual = Collections.max(List.of(startup, baseline == null ? startup : baseline.startup()));
+        return supervisor.uptime().compareTo(usual.multipliedBy(3)) < 0
+                && !settings.inputTopics().stream().allMatch(kit.evidence().activity()::isRead);
+    }
+
+    /** Waits for output that follows the commit of its input, such as that of an outbox. */
+    private void awaitOutput(Supervisor supervisor) {
+        if (settings.inputs().isEmpty() || (baseline != null && !expectsAllOutput())) {
+            return;
+        }
+        Duration quiet = baseline == null ? OUTPUT_PAUSE : OUTPUT_PAUSE.multipliedBy(3);
+        for (int i = 0;
+                i < MAX_OUTPUT_WAITS && (baseline == null || !kit.checkers().hasAll(baseline.outputs()));
+                i++) {
+            int writes = writes();
+            if (!supervisor.await(quiet, () -> writes() > writes)) {
+                return;
+            }
+            var _ = supervisor.await(Duration.ofSeconds(1), () -> false);
+        }
+    }
+
+    private int writes() {
+        return kit.evidence().activity().successes("").getOrDefault(Operation.PRODUCE, 0);
     }
 
     /** A service that makes its own load has no backlog to show a stall, but it must keep working. */
@@ -366,8 +418,8 @@ final class Run {
 
     private Checkers.Result check(@Nullable List<Name> reported) {
         Settings.Checks checks = settings.checks();
-        // A job that fails has not reported any write as sent.
-        List<String> sent = orEmpty(workspace.sent(), hasJobFailed || (baseline != null && baseline.reportsSent()));
+        // A program that fails has not reported any write as sent.
+        List<String> sent = orEmpty(workspace.sent(), hasFailed || (baseline != null && baseline.reportsSent()));
         // Without a group or an input, there is nothing to compare with.
         List<Name> processed =
                 settings.inputs().isEmpty() && kit.groups().allNames().isEmpty() ? null : reported;
@@ -401,6 +453,7 @@ final class Run {
                 sent != null,
                 leavesBacklog,
                 result.outputs(),
+                startup,
                 duration,
                 longestPause);
         return result;
@@ -418,7 +471,7 @@ final class Run {
     /** A job may stop with records left on purpose, so that counts only if it has not done so without faults. */
     private void checkBacklogOfJob(Expectations expectations) {
         String group = processingGroup();
-        if (group.isEmpty() || (problems.isEmpty() && hasJobFailed)) {
+        if (group.isEmpty() || (problems.isEmpty() && hasFailed)) {
             return;
         }
         for (Finding finding : kit.checkers()

@@ -63,6 +63,7 @@ public enum Scenario {
             "a consumer is killed while its output is in flight, and run again (needs --crash or --service)"),
     CRASH_BEFORE_FIRST_COMMIT(
             Operation.FETCH, "the service is killed before its group has any committed offset (needs --service)"),
+    CRASH(null, "the service is killed under load, and is started again (needs --service)"),
     TERMINATE(null, "the service gets SIGTERM under load, and is started again (needs --service)"),
     SECOND_INSTANCE(Operation.JOIN, "a second instance joins the group under load (needs --service)"),
     FREEZE(null, "the service freezes past its session, while a second instance takes over (needs --service)"),
@@ -132,7 +133,11 @@ public enum Scenario {
     }
 
     boolean needsService() {
-        return this == TERMINATE || this == SECOND_INSTANCE || this == FREEZE || this == CRASH_BEFORE_FIRST_COMMIT;
+        return this == CRASH
+                || this == TERMINATE
+                || this == SECOND_INSTANCE
+                || this == FREEZE
+                || this == CRASH_BEFORE_FIRST_COMMIT;
     }
 
     /** Whether it concerns only a program that commits offsets. */
@@ -168,7 +173,7 @@ public enum Scenario {
             case ROLLING_RESTART ->
                 first(sent, Operation.PRODUCE, Operation.FETCH, Operation.ACKNOWLEDGE)
                         .toList();
-            case TERMINATE ->
+            case CRASH, TERMINATE ->
                 first(sent, Operation.FETCH, Operation.RECEIVE, Operation.PRODUCE)
                         .toList();
             // In the middle of a batch, so that the instance carries on with it when it wakes.

@@ -6,6 +6,7 @@ import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.GroupMember;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.testkit.cluster.Groups;
+import dev.balsa.testkit.cluster.Polling;
 import dev.balsa.testkit.control.TestKit;
 import dev.balsa.testkit.fault.ActiveRule;
 import dev.balsa.testkit.fault.Rule;
@@ -35,6 +36,8 @@ final class Strike {
     /** Lets a service begin to process the records that it has just fetched. */
     private static final Duration START_OF_WORK = Duration.ofMillis(200);
 
+    /** Longer than a fetch waits by default. */
+    private static final Duration AFTER_KILL = Duration.ofMillis(600);
     /** Longer than the default interval of automatic commits. */
     private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(6);
 
@@ -102,12 +105,12 @@ final class Strike {
 
     /** Returns why the run has shown nothing, unless the program has met the fault and has had work afterwards. */
     Optional<String> whyNotExercised(Supervisor supervisor) {
-        if (!hasHit()) {
-            OptionalInt exit = supervisor.secondExitCode();
+        OptionalInt exit = supervisor.secondExitCode();
+        if (!hasHit() || (exit.isPresent() && plan.scenario() == Scenario.SECOND_INSTANCE)) {
             return Optional.of(
                     exit.isPresent()
                             ? "the second instance has exited with code " + exit.getAsInt()
-                                    + "; choose its ports by BALSA_INSTANCE"
+                                    + "; see the output. It can choose its ports by BALSA_INSTANCE"
                             : "this run had no such request");
         } else if (!miss.isEmpty()) {
             return Optional.of(miss);
@@ -184,6 +187,11 @@ final class Strike {
                 var _ = supervisor.await(COMMIT_INTERVAL, () -> commits() > before);
                 crash(supervisor);
             }
+            case CRASH -> {
+                rule.release(false);
+                var _ = supervisor.await(START_OF_WORK, () -> false);
+                crash(supervisor);
+            }
             case TERMINATE -> {
                 rule.release(false);
                 var _ = supervisor.await(START_OF_WORK, () -> false);
@@ -207,6 +215,13 @@ final class Strike {
     private void crash(Supervisor supervisor) {
         supervisor.kill();
         rule.release(true);
+        // Requests that were in flight may still arrive. Later ones come from a process that the kill has missed.
+        var _ = Polling.holdsWithin(AFTER_KILL, () -> false);
+        long requests = evidence.activity().requests();
+        if (Polling.holdsWithin(AFTER_KILL, () -> evidence.activity().requests() > requests)) {
+            miss = "a client has outlived the SIGKILL; start it as a child of the command, and not through a daemon";
+        }
+        evidence.activity().forgetErrors();
         supervisor.restart();
     }
 

@@ -34,6 +34,7 @@ final class Supervisor implements AutoCloseable {
     private final List<Integer> exitCodes = new ArrayList<>();
     private final List<String> problems = new CopyOnWriteArrayList<>();
     private Program first;
+    private long startNanos;
     private @Nullable Program second;
     private @Nullable Long restartNanos;
     private OptionalInt secondExitCode = OptionalInt.empty();
@@ -48,6 +49,7 @@ final class Supervisor implements AutoCloseable {
     }
 
     private Program start(int instance) {
+        startNanos = System.nanoTime();
         kit.evidence().onProcess(instance == 1 ? "starts" : "starts a second instance");
         return workspace.start(settings.command(), instance);
     }
@@ -70,6 +72,11 @@ final class Supervisor implements AutoCloseable {
 
     boolean isRunning() {
         return first.isRunning();
+    }
+
+    /** The time since an instance was last started. */
+    Duration uptime() {
+        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     boolean isLate() {
@@ -125,7 +132,7 @@ final class Supervisor implements AutoCloseable {
     }
 
     void kill() {
-        kit.evidence().onFault("SIGKILL to the program", true);
+        kit.evidence().onKill();
         first.kill();
     }
 

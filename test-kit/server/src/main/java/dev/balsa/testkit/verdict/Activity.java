@@ -51,6 +51,7 @@ public final class Activity {
     private final Set<String> readTopics = new HashSet<>();
     private final List<Join> joins = new ArrayList<>();
     private int lastWork = -1;
+    private long requests;
 
     synchronized void clear() {
         clients.clear();
@@ -64,6 +65,7 @@ public final class Activity {
         if (request.clientId().equals(BrokerRpc.CLIENT_ID)) {
             return;
         }
+        requests++;
         if (clients.size() < MAX_ENTRIES) {
             Client client = clients.computeIfAbsent(Evidence.client(request), _ -> new Client());
             // Some libraries name themselves on only one of their connections.
@@ -90,7 +92,7 @@ public final class Activity {
                 .ifPresent(client -> client.successes.merge(request.operation(), 1, Integer::sum));
     }
 
-    /** Records a successful response that no rule has hit. */
+    /** Records a successful response that no rule has hit. Its event is -1 if it has achieved nothing. */
     synchronized void onWork(int event, InterceptedRequest request) {
         find(Evidence.client(request)).ifPresent(client -> {
             client.errors.remove(request.operation());
@@ -157,6 +159,16 @@ public final class Activity {
     synchronized Map<String, ClientLibrary> libraries() {
         return clients.entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().library));
+    }
+
+    /** Counts all requests of the application. */
+    public synchronized long requests() {
+        return requests;
+    }
+
+    /** Forgets the errors of a program that has been killed. */
+    public synchronized void forgetErrors() {
+        clients.values().forEach(client -> client.errors.clear());
     }
 
     /** Resets {@link #isRead}, since the application has been restarted. */

@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Reads how far the readers of an application have got. Blocking. */
@@ -64,7 +65,7 @@ final class Backlogs {
 
     /**
      * @param only a group, or empty for all
-     * @param inputs topics that get a reader without a group if no group reads them
+     * @param inputs topics whose partitions get a reader without a group if no group reads them
      */
     List<Reader> readers(String only, List<String> inputs) {
         Map<TopicPartition, Long> fetched = evidence.consumption(seen -> Map.copyOf(seen.fetchedEnds));
@@ -79,10 +80,12 @@ final class Backlogs {
                                 || !only.isEmpty()
                                 || !evidence.consumption(seen -> seen.isReplaced(group.getGroup())))
                         .forEach(group -> readers.add(groupReader(group, fetched)));
-        Set<String> unread = new TreeSet<>(inputs);
-        readers.forEach(reader -> reader.places().forEach(place -> unread.remove(place.topic())));
-        if (!unread.isEmpty()) {
-            List<Place> places = places(unread, _ -> true, Map.of(), fetched);
+        Set<TopicPartition> read = readers.stream()
+                .flatMap(reader -> reader.places().stream())
+                .map(place -> Topics.target(place.topic(), place.partition()))
+                .collect(Collectors.toSet());
+        List<Place> places = places(new TreeSet<>(inputs), partition -> !read.contains(partition), Map.of(), fetched);
+        if (!places.isEmpty()) {
             readers.add(new Reader("", false, List.of(), places, progress(places), false));
         }
         return readers;

@@ -112,6 +112,12 @@ public final class Checkers {
                 Outputs.of(logs.values(), expectations.inputs()));
     }
 
+    /** Whether the topics have as many records as the outputs. */
+    public boolean hasAll(Outputs outputs) {
+        return outputs.areIn(
+                name -> topics.describe(name).map(topic -> TopicLog.read(topics, topic, RecordId.NONE, true)));
+    }
+
     /** Returns the events without a finding, for a test that could not be checked. */
     public Result timelineOnly() {
         return new Result(
@@ -202,9 +208,10 @@ public final class Checkers {
             return named;
         }
         List<String> names = groups.allNames();
-        List<String> readers = evidence.consumption(seen -> names.stream()
-                .filter(name -> !seen.isReplaced(name) && !Collections.disjoint(seen.topicsOf(name), inputs))
-                .toList());
+        List<String> readers = names.stream()
+                .filter(name -> !evidence.consumption(seen -> seen.isReplaced(name)))
+                .filter(name -> !Collections.disjoint(groups.topicsOf(name), inputs))
+                .toList();
         List<String> candidates = readers.isEmpty() ? names : readers;
         if (candidates.isEmpty() && !inputs.isEmpty()) {
             return "";

@@ -93,8 +93,7 @@ final class CommitChecker {
             log.records().filter(Stored::isVisible).forEach(record -> {
                 TopicPartition partition = Topics.target(log.name(), record.partition());
                 long offset = committed.getOrDefault(partition, 0L);
-                if (record.offset()
-                        < Math.min(offset, evidence.consumption().fetchedStarts.getOrDefault(partition, 0L))) {
+                if (record.offset() < offset && !evidence.consumption().wasFetched(partition, record.offset())) {
                     reportSkipped(log, record, offset);
                 }
             });
@@ -176,12 +175,20 @@ final class CommitChecker {
                     "group " + Arguments.quoted(group) + " has committed offset " + committed + ", but never processed "
                             + describe(log, record),
                     faultOf(commit, log, record),
-                    evidence.consumption().hasStartedAfter(key(log, record), record.offset())
-                            ? "the group had no committed offset, and started after this record; "
-                                    + library(log, record).startAtEarliest()
-                            : library(log, record).commitAfterProcessing(),
+                    remedyForSkip(log, record),
                     commit.map(Commit::event).stream().toList());
         });
+    }
+
+    private String remedyForSkip(TopicLog log, Stored record) {
+        Consumption consumption = evidence.consumption();
+        if (consumption.hasStartedAfter(key(log, record), record.offset())) {
+            return "the group had no committed offset, and started after this record; "
+                    + library(log, record).startAtEarliest();
+        }
+        return consumption.wasFetched(Topics.target(log.name(), record.partition()), record.offset())
+                ? library(log, record).commitAfterProcessing()
+                : "no client has fetched this record; resume at the committed offset, and do not seek past it";
     }
 
     private void reportFinished(TopicLog log, Stored record, Optional<Commit> accept) {

@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -47,8 +49,8 @@ final class Consumption {
 
     record GroupPartition(String group, String topic, int partition) {}
 
-    /** A fetch names no group, so it counts for the group that its client id has last joined or committed for. */
-    private final Map<String, String> groupOfClient = new HashMap<>();
+    /** By client id, the groups that it has joined or committed for. The last one joined comes last. */
+    private final Map<String, SequencedSet<String>> groupsOfClient = new HashMap<>();
     /** By end offset, the event that first delivered the records before it. */
     private final Map<GroupPartition, NavigableMap<Long, Integer>> deliveries = new HashMap<>();
 
@@ -66,8 +68,8 @@ final class Consumption {
 
     /** The offset after the last record that any client has fetched. */
     final Map<TopicPartition, Long> fetchedEnds = new HashMap<>();
-    /** The first offset that any client has fetched. */
-    final Map<TopicPartition, Long> fetchedStarts = new HashMap<>();
+    /** By first offset, the ends of the disjoint ranges that any client has fetched. */
+    private final Map<TopicPartition, NavigableMap<Long, Long>> fetchedRanges = new HashMap<>();
     /** The groups that have at some time committed everything that they had fetched from a partition. */
     private final Set<String> caughtUp = new HashSet<>();
     /** By group, the partitions and offsets of its commits that named the last fetched record instead of the next. */
@@ -83,8 +85,11 @@ final class Consumption {
     /** The event at which a client last got an error or no response for a commit, or -1. */
     int lastFailedCommit = -1;
 
+    /** The event at which the program under test was last killed, or -1. */
+    int lastKill = -1;
+
     void onMember(int event, String client, String group) {
-        groupOfClient.put(client, group);
+        groupsOfClient.computeIfAbsent(client, _ -> new LinkedHashSet<>()).addLast(group);
         joins.computeIfAbsent(group, _ -> new TreeSet<>()).add(event);
         onActive(event, group);
     }
@@ -188,9 +193,16 @@ final class Consumption {
 
     void onFetched(int event, String client, Effect fetched) {
         TopicPartition partition = Topics.target(fetched.topic(), fetched.partition());
-        fetchedStarts.merge(partition, fetched.firstOffset(), Math::min);
+        NavigableMap<Long, Long> ranges = fetchedRanges.computeIfAbsent(partition, _ -> new TreeMap<>());
+        Map.Entry<Long, Long> before = ranges.floorEntry(fetched.firstOffset());
+        long start =
+                before != null && before.getValue() >= fetched.firstOffset() ? before.getKey() : fetched.firstOffset();
+        Map<Long, Long> joined = ranges.subMap(start, true, fetched.endOffset(), true);
+        long end = joined.values().stream().reduce(fetched.endOffset(), Math::max);
+        joined.clear();
+        ranges.put(start, end);
         fetchedEnds.merge(partition, fetched.endOffset(), Math::max);
-        String group = groupOfClient.get(client);
+        String group = groupOf(client, fetched);
         if (group == null) {
             return;
         }
@@ -213,10 +225,43 @@ final class Consumption {
         }
     }
 
+    /**
+     * A fetch names no group, so it counts for the one that its client id has joined last. Several consumers may share
+     * a default client id, so a group that commits for the partition, and has been active since then, takes precedence.
+     */
+    private @Nullable String groupOf(String client, Effect fetched) {
+        SequencedSet<String> groups = groupsOfClient.get(client);
+        if (groups == null) {
+            return null;
+        }
+        int since = spans.getOrDefault(groups.getLast(), new Span(0, 0)).first();
+        return groups.reversed().stream()
+                .filter(group -> commits.containsKey(new GroupPartition(group, fetched.topic(), fetched.partition())))
+                .filter(group -> spans.getOrDefault(group, new Span(0, 0)).last() >= since)
+                .findFirst()
+                .orElse(groups.getLast());
+    }
+
+    boolean wasFetched(TopicPartition partition, long offset) {
+        Map.Entry<Long, Long> range = fetchedRanges
+                .getOrDefault(partition, Collections.emptyNavigableMap())
+                .floorEntry(offset);
+        return range != null && offset < range.getValue();
+    }
+
+    /** Whether the group's last commit has raised its offset in a partition from which records were fetched. */
+    boolean hasAdvanced(String group, Effect committed) {
+        List<Commit> all =
+                commits.getOrDefault(new GroupPartition(group, committed.topic(), committed.partition()), List.of());
+        return fetchedEnds.containsKey(Topics.target(committed.topic(), committed.partition()))
+                && (all.size() < 2
+                        || all.getLast().offset() > all.get(all.size() - 2).offset());
+    }
+
     void onCommitted(InterceptedRequest request, Commit commit, Effect effect) {
         var key = new GroupPartition(request.group(), effect.topic(), effect.partition());
         if (request.transactionalId().isEmpty()) {
-            groupOfClient.putIfAbsent(commit.client(), request.group());
+            groupsOfClient.computeIfAbsent(commit.client(), _ -> new LinkedHashSet<>(List.of(request.group())));
         } else {
             pendingOffsets
                     .computeIfAbsent(request.transactionalId(), _ -> new ArrayList<>())
@@ -257,7 +302,8 @@ final class Consumption {
         copy.lastFailedCommit = lastFailedCommit;
         pendingOffsets.forEach((id, each) -> copy.pendingOffsets.put(id, List.copyOf(each)));
         transactionEnds.forEach((id, each) -> copy.transactionEnds.put(id, new TreeSet<>(each)));
-        copy.fetchedStarts.putAll(fetchedStarts);
+        fetchedRanges.forEach((key, each) -> copy.fetchedRanges.put(key, new TreeMap<>(each)));
+        copy.lastKill = lastKill;
         copy.caughtUp.addAll(caughtUp);
         lowCommits.forEach((group, each) -> copy.lowCommits.put(group, Set.copyOf(each)));
         joins.forEach((group, each) -> copy.joins.put(group, new TreeSet<>(each)));

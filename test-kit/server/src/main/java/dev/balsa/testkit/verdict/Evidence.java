@@ -135,6 +135,12 @@ public final class Evidence {
         onRecovery(description);
     }
 
+    /** Records a SIGKILL to the program under test. */
+    public synchronized void onKill() {
+        onFault("SIGKILL to the program", true);
+        consumption.lastKill = mark();
+    }
+
     /** Records a start or an exit of the program under test. */
     public synchronized void onProcess(String description) {
         if (admit(1)) {
@@ -317,7 +323,10 @@ public final class Evidence {
             case COMMIT, HEARTBEAT, JOIN, METADATA, ACKNOWLEDGE -> {}
         }
         if (isWork) {
-            activity.onWork(firstAttempt(key).orElse(mark()), request);
+            // An idle consumer keeps committing the same offsets.
+            boolean isIdle = request.operation() == Operation.COMMIT
+                    && effects.stream().noneMatch(effect -> consumption.hasAdvanced(request.group(), effect));
+            activity.onWork(isIdle ? -1 : firstAttempt(key).orElse(mark()), request);
         }
     }
 

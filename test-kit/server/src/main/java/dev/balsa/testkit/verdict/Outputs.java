@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -61,6 +62,14 @@ public final class Outputs {
         return record.content().hasKey()
                 ? record.content().key()
                 : record.content().value();
+    }
+
+    boolean areIn(Function<String, Optional<TopicLog>> logs) {
+        return topics.entrySet().stream()
+                .allMatch(topic -> logs.apply(topic.getKey())
+                                .map(log -> identities(log).size())
+                                .orElse(0)
+                        >= topic.getValue().size());
     }
 
     /** Reports each of these topics that has fewer records in another run, whose application has caught up. */

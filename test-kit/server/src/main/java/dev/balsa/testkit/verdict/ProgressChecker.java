@@ -40,6 +40,9 @@ public final class ProgressChecker {
     /** Ends the wait of a verdict for a group whose input keeps growing. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(2);
 
+    /** Longer than the default session and lock. A worker that hangs may renew its locks for ever. */
+    private static final Duration MAX_EXPIRY = Duration.ofSeconds(60);
+
     private static final int REPLAYS_OF_A_LOOP = 3;
 
     /**
@@ -73,6 +76,7 @@ public final class ProgressChecker {
     private long progressNanos = System.nanoTime();
     private long nextPollNanos = System.nanoTime();
     private Duration longestPause = Duration.ZERO;
+    private boolean awaitsCommitAtClose;
     /** The time from which the stall timeout counts. */
     private long stallNanos = System.nanoTime();
 
@@ -95,6 +99,11 @@ public final class ProgressChecker {
     /** The longest time without progress that was followed by progress. */
     public Duration longestPause() {
         return longestPause;
+    }
+
+    /** Whether a service was taken to have caught up although its commits have not; see {@link #conclude}. */
+    public boolean awaitsCommitAtClose() {
+        return awaitsCommitAtClose;
     }
 
     /** Returns the findings, or nothing while they are not known yet. Cheap if it is called too often. */
@@ -123,7 +132,7 @@ public final class ProgressChecker {
             progress = latest;
             progressNanos = now;
             stallNanos = now;
-        } else if (readers.stream().anyMatch(Reader::isWaiting)) {
+        } else if (readers.stream().anyMatch(Reader::isWaiting) && now - progressNanos < MAX_EXPIRY.toNanos()) {
             stallNanos = now;
         }
         boolean hasTimedOut =
@@ -190,7 +199,11 @@ public final class ProgressChecker {
             }
             return false;
         }
-        if (!waiting.isEmpty() && hasTimedOut && !(processed == null && hasOnlyLostCommits(reader, waiting.keySet()))) {
+        if (hasTimedOut && processed == null && mayCommitAtClose(reader, waiting.keySet())) {
+            awaitsCommitAtClose = true;
+        } else if (!waiting.isEmpty()
+                && hasTimedOut
+                && !(processed == null && hasOnlyLostCommits(reader, waiting.keySet()))) {
             findings.add(stalled(reader, waiting));
         }
         return waiting.isEmpty() || hasTimedOut;
@@ -213,6 +226,15 @@ public final class ProgressChecker {
                 && !reader.isQueue()
                 && behind.stream().allMatch(place -> place.committed() >= 0 && place.committed() == place.end() - 1)
                 && evidence.consumption(seen -> seen.commitsOneTooLow(reader.group()));
+    }
+
+    /** A consumer that commits after every so many records commits the remainder when it closes. */
+    private boolean mayCommitAtClose(Reader reader, Set<Place> places) {
+        return scope.isService()
+                && !places.isEmpty()
+                && !reader.members().isEmpty()
+                && evidence.activity().unrecoveredError().isEmpty()
+                && places.stream().allMatch(place -> place.fetched() >= place.end());
     }
 
     /** A consumer need not repeat a commit that a fault has failed, as long as it carries on. */
@@ -257,13 +279,20 @@ public final class ProgressChecker {
         }
         error.ifPresent(last -> message.append("; ").append(last.text()).append(", and has not recovered"));
         List<Consumption.Replay> loop = loop(seen, reader, waiting.keySet());
-        String remedy = "";
+        String remedy = error.map(last -> remedyAfter(last, reader, seen.library(client)))
+                .orElse("");
         if (!loop.isEmpty()) {
             message.append("; " + loop.getLast().description() + " " + loop.size() + " times");
-            remedy = "find in the application's output why it fails at that offset, and move a record that cannot be"
-                    + " processed to a dead-letter topic";
-        } else if (error.isPresent()) {
-            remedy = remedyAfter(error.get(), reader, seen.library(client));
+            if (remedy.isEmpty()
+                    && !isEvicted(
+                            seen,
+                            reader,
+                            loop.getFirst().event(),
+                            loop.getLast().event())) {
+                remedy =
+                        "find in the application's output why it fails at that offset, and move a record that cannot be"
+                                + " processed to a dead-letter topic";
+            }
         }
         return Finding.of(
                 Finding.Kind.STALLED,
@@ -273,6 +302,12 @@ public final class ProgressChecker {
                 seen.faultBefore(Integer.MAX_VALUE, client, place.topic()),
                 remedy,
                 error.map(Activity.ClientError::event).stream().toArray(Integer[]::new));
+    }
+
+    /** A member that joins again without a restart has lost its partitions, which is no fault of the record. */
+    private static boolean isEvicted(Evidence.Snapshot seen, Reader reader, int from, int to) {
+        return seen.consumption().hasJoinBetween(reader.group(), from, to)
+                && seen.events().subList(from, to).stream().noneMatch(event -> event.kind() == Event.Kind.PROCESS);
     }
 
     /** Returns the repeated reads of one offset of a waiting partition, if there are so many that they form a loop. */

@@ -69,6 +69,7 @@ final class SendErrorChecker {
             if ((attempt.outcome() == Outcome.FAILED || attempt.outcome() == Outcome.NO_RESPONSE)
                     && attempt.transactionalId().isEmpty()
                     && !isElsewhere
+                    && evidence.consumption().lastKill < attempt.event()
                     && !(evidence.consumption().hasReplayAfter(attempt.event()) && isKeyWrittenAfter(send))
                     && !evidence.faultAround(attempt, Integer.MAX_VALUE).isEmpty()) {
                 boolean hasCommitted = evidence.consumption().hasCommitAfter("", attempt.event());
