@@ -20,9 +20,12 @@ import dev.balsa.junit.BalsaTest;
 import dev.balsa.junit.Expectations.Position;
 import dev.balsa.junit.NewRecord;
 import dev.balsa.junit.Rule;
+import dev.balsa.junit.Service;
 import dev.balsa.junit.StoredRecord;
 import dev.balsa.junit.TestClusterException;
 import dev.balsa.junit.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,15 +40,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** Calls what the tutorial does not, so that every method of balsa-junit meets the real control API. */
 @BalsaTest
 class WrapperTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final String[] SERVICE = {System.getProperty("service"), "{kafka} {grpc}"};
 
-    /** Fails if the previous test's topic has survived the reset. */
+    /** Fails if the previous test's service or topic has survived. */
     @BeforeEach
     void createTopic(Balsa balsa) {
+        assertTrue(ProcessHandle.current().children().noneMatch(child -> child.info().commandLine().orElse("").contains("directory=$1")));
         balsa.createTopic("orders");
     }
 
@@ -53,9 +59,10 @@ class WrapperTest {
     void recordsKeepTheirText(Balsa balsa) {
         balsa.createTopic("text", 2, 1, Map.of("retention.ms", "600000"));
         String value = "\"\\\n<\u00e9>";
-        balsa.produce("text", List.of(new NewRecord("k", null, 0), new NewRecord(null, value, 1)));
+        balsa.produce("text", List.of(new NewRecord("k", null, 0), new NewRecord(null, value, 1, Map.of("h", "v"))));
         assertEquals(
-                List.of(new StoredRecord(0, 0, "k", null), new StoredRecord(1, 0, null, value)), balsa.records("text"));
+                List.of(new StoredRecord(0, 0, "k", null, Map.of()), new StoredRecord(1, 0, null, value, Map.of("h", "v"))),
+                balsa.records("text"));
         balsa.check(expectations().uniqueKeys("text"));
     }
 
@@ -148,6 +155,62 @@ class WrapperTest {
         assertThrows(AssertionError.class, balsa::check);
     }
 
+    @Test
+    void serviceGetsItsAddressesAndSignals(Balsa balsa) throws Exception {
+        Service service = ready(balsa.service(SERVICE));
+        String child = service.sent().get(4);
+        assertEquals(List.of(balsa.kafka() + " " + balsa.grpc(), balsa.kafka(), balsa.kafka(), balsa.grpc(), child), service.sent());
+        assertEquals(List.of("ready"), service.processed());
+        service.freeze();
+        awaitState(child, "T");
+        service.resume();
+        awaitState(child, "RS");
+        assertFails("no request for hold on commit.*last words", () -> service.crashAt(balsa.hold(commit()), Duration.ZERO));
+        assertFails("rule_never_hit.*last words", balsa::check);
+        service.freeze();
+        assertEquals(3, service.stop());
+        assertTrue(service.output().endsWith("child has stopped\n"));
+    }
+
+    @Test
+    void serviceEndsWithItsChildren(Balsa balsa) throws Exception {
+        Service stopped = ready(balsa.service(SERVICE).env("STUBBORN", "1"));
+        assertFails("100 ms of SIGTERM, and was killed.*last words", () -> stopped.stop(Duration.ofMillis(100)));
+        awaitState(stopped.sent().get(4), "Z");
+        Service killed = ready(balsa.service(SERVICE).group("g"));
+        killed.kill();
+        awaitState(killed.sent().get(4), "Z");
+        assertFails("code 127.*not found", () -> ready(balsa.service("no-such-program")));
+        assertEquals(4, balsa.service("sh", "-c", "[ $PWD = / ] && exit 4").directory(Path.of("/")).start().awaitExit());
+        ready(balsa.service(SERVICE));
+    }
+
+    @Test
+    void expectationsCoverIdsAndProgress(Balsa balsa) throws Exception {
+        balsa.produce("orders", List.of(new NewRecord(null, "{\"order\": {\"id\": 1}}", 0, Map.of("id", "h1"))));
+        Service billing = balsa.service(Class.forName("example.Billing")).group("billing").member("billing").env("FIXED", "1").start();
+        balsa.drain("billing", "orders");
+        balsa.check(expectations().processed(billing::processed));
+        balsa.check(expectations().processed(List.of("h1")).id("header:id"));
+        Verdict twice = balsa.verdict(expectations().processed(List.of("1", "1")).id("/order/id").exactlyOnce().allow("processed_twice"));
+        assertEquals(List.of(true, 1, "processed_twice"), List.of(twice.passed(), twice.repeats(), twice.allowed().get(0).kind()));
+        billing.freeze();
+        balsa.produce("orders", "late");
+        assertEquals(List.of("stalled"), kinds(balsa.verdict(expectations().group("billing").stallTimeout(Duration.ofMillis(500)))));
+        billing.kill();
+        assertThrows(TestClusterException.class, () -> balsa.expireSession("billing"));
+        balsa.check(expectations().processed(billing.start()::processed));
+    }
+
+    /** The script expects this test to fail. */
+    @Test
+    void serviceThatDiesFailsItsTest(Balsa balsa) throws InterruptedException {
+        Service service = balsa.service("sh", "-c", "exit 5").start();
+        while (service.isRunning()) {
+            Thread.sleep(10);
+        }
+    }
+
     /** The script expects this test to fail. */
     @Test
     void ruleThatNeverHitFailsItsTest(Balsa balsa) {
@@ -165,6 +228,24 @@ class WrapperTest {
         void methodOverridesTheOptions(Balsa balsa) {
             assertEquals(1, balsa.kafka().split(",").length);
             balsa.produce("automatic", List.of(new NewRecord("k", "v")));
+        }
+    }
+
+    private static Service ready(Service service) {
+        service.start().awaitProcessed("ready");
+        return service;
+    }
+
+    private static void assertFails(String pattern, Executable action) {
+        String message = assertThrows(AssertionError.class, action).getMessage();
+        assertTrue(message.matches("(?s).*" + pattern + ".*"), message);
+    }
+
+    /** A process that is gone counts as a zombie. */
+    private static void awaitState(String pid, String states) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        while (!states.contains(new ProcessBuilder("ps", "-o", "state=", "-p", pid).start().inputReader().lines().findFirst().orElse("Z"))) {
+            assertTrue(System.nanoTime() < deadline, "process " + pid + " is not in one of the states " + states);
         }
     }
 

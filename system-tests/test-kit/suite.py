@@ -28,8 +28,10 @@ BUGS = {
     "crash repeats no invoice": ("output_repeated", "invoicing"),
 }
 KINDS = [kind for kind, _ in BUGS.values()] + ["aborted_record_processed", "rule_never_hit", "evidence_incomplete"]
-WRAPPER_FAILURES = {"never hit": "rule_never_hit: rule", "own failure": "own failure"}
+KINDS += ["stalled", "reordered", "commit_behind"]
+WRAPPER_FAILURES = {"never hit": "rule_never_hit: rule", "own failure": "own failure", "service died": "with code 5"}
 WRAPPER_PASSES = ["reported rule", "data", "rules", "faults", "attach", "start failure"]
+WRAPPER_PASSES += ["service", "service end", "expectations"]
 
 
 class Outcome(NamedTuple):

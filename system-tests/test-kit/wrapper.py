@@ -3,11 +3,22 @@
 import os
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
 from confluent_kafka import Producer
-from pytest_balsa import CheckFailed, ControlError, Record, cluster
+from pytest_balsa import CheckFailed, ControlError, Record, ServiceFailed, cluster
+
+SERVICE = [Path(__file__).with_name("service"), "{kafka} {grpc}"]
+BILLING = [sys.executable, Path(__file__).parents[2] / "examples/testing/python/billing.py"]
+
+
+def await_state(pid, states):
+    """A process that is gone counts as a zombie."""
+    deadline = time.monotonic() + 30
+    while (subprocess.getoutput(f"ps -o state= -p {pid}") or "Z") not in states:
+        assert time.monotonic() < deadline, f"process {pid} is not in one of the states {states}"
 
 
 def test_never_hit(balsa):
@@ -30,8 +41,8 @@ def test_reported_rule(balsa):
 
 def test_data(balsa):
     balsa.create_topic("t", 2, configs={"retention.ms": 3_600_000})
-    balsa.produce("t", [{"key": b"k", "value": "ü".encode(), "partition": 1}])
-    assert balsa.records("t") == [Record(1, 0, "k", "ü")]
+    balsa.produce("t", [{"key": b"k", "value": "ü".encode(), "headers": {"h": b"v"}, "partition": 1}])
+    assert balsa.records("t") == [Record(1, 0, "k", "ü", {"h": "v"})]
     assert balsa.verdict(unique_keys="t", sent={b"k"}).passed
     with pytest.raises(ValueError, match="not UTF-8"):
         balsa.produce("t", [b"\xff"])
@@ -71,6 +82,63 @@ def test_faults(balsa):
     balsa.check()
 
 
+def test_service(balsa):
+    service = balsa.service(SERVICE).start()
+    service.wait_for("ready")
+    *addresses, child = service.sent()
+    assert addresses == [f"{balsa.kafka} {balsa.grpc}", balsa.kafka, balsa.kafka, balsa.grpc]
+    assert service.processed() == ["ready"]
+    service.freeze()
+    await_state(child, "T")
+    service.resume()
+    await_state(child, "RS")
+    with pytest.raises(ServiceFailed, match="(?s)no request for hold on commit.*last words"):
+        service.crash_at(balsa.hold("commit"), timeout_ms=0)
+    with pytest.raises(CheckFailed, match="(?s)rule_never_hit.*last words"):
+        balsa.check()
+    service.freeze()
+    assert service.stop() == 3
+    assert service.output().endswith("child has stopped\n")
+
+
+def test_service_end():
+    with cluster() as balsa:
+        stopped, killed, left = [balsa.service(SERVICE, group="g", env={"STUBBORN": "1"}).start() for _ in range(3)]
+        children = [service.wait_for("ready") or service.sent()[-1] for service in (stopped, killed, left)]
+        with pytest.raises(ServiceFailed, match="(?s)100 ms of SIGTERM, and was killed.*last words"):
+            stopped.stop(timeout_ms=100)
+        killed.kill()
+        for child in children[:2]:
+            await_state(child, "Z")
+        with pytest.raises(ServiceFailed, match="(?s)code 127.*not found"):
+            balsa.service(["no-such-program"]).start().wait_for("ready")
+        assert balsa.service(["sh", "-c", '[ "$PWD" = / ] && exit 4'], cwd="/").start().wait() == 4
+    await_state(children[2], "Z")
+
+
+def test_service_died(balsa):
+    service = balsa.service(["sh", "-c", "exit 5"]).start()
+    while service.running:
+        time.sleep(0.01)
+
+
+def test_expectations(balsa):
+    balsa.produce("orders", [{"value": f'{{"order": {{"id": {n}}}}}', "headers": {"id": f"h{n}"}} for n in (1, 2)])
+    billing = balsa.service(BILLING, group="billing", member="billing", env={"FIXED": "1"}).start()
+    balsa.drain("billing", "orders")
+    balsa.check(processed=billing.processed)
+    balsa.check(processed=["h1", "h2"], id="header:id")
+    verdict = balsa.verdict(processed=[1, 1, 2], id="/order/id", exactly_once=True, allow="processed_twice")
+    assert (verdict.passed, verdict.repeats, [each.kind for each in verdict.allowed]) == (True, 1, ["processed_twice"])
+    billing.freeze()
+    balsa.produce("orders", ["late"])
+    assert [each.kind for each in balsa.verdict(group="billing", stall_timeout_ms=500).findings] == ["stalled"]
+    billing.kill()
+    with pytest.raises(ControlError, match="has no member"):
+        balsa.expire_session("billing", timeout_ms=0)
+    balsa.check(processed=billing.start().processed)
+
+
 def test_attach(balsa, monkeypatch):
     monkeypatch.setenv("BALSA_CONTROL", balsa.control)
     monkeypatch.setenv("BALSA_HOME", "/absent")
@@ -89,6 +157,7 @@ def test_start_failure(monkeypatch):
 @pytest.mark.skipif("READY" not in os.environ, reason="suite.py kills this test")
 @pytest.mark.balsa(processes=os.environ.get("PROCESSES") == "1")
 def test_killed(balsa):
+    balsa.service(SERVICE, env={"STUBBORN": "1"}).start().wait_for("ready")
     balsa.pause(broker=1)
     rule = balsa.hold("produce")
     Path(os.environ["READY"]).write_text(f"{balsa.control}\n")

@@ -67,6 +67,13 @@ export class Control {
   }
 }
 
+/** Closes the standard input of a child when the test runner dies. */
+export function endWithRunner(child) {
+  if (runner === undefined) return;
+  const timer = setInterval(() => process.ppid === runner || child.stdin.destroy(), RUNNER_POLL_MS).unref();
+  child.on('close', () => clearInterval(timer));
+}
+
 /** The cluster ends when its standard input closes, and so cannot outlive this process. */
 async function start(args, onExit) {
   const home = process.env.BALSA_HOME;
@@ -90,10 +97,7 @@ async function start(args, onExit) {
       reject(new ControlError(`${command} exited with ${signal ?? `code ${code}`}:\n${output.trim()}`));
     });
   });
-  if (runner !== undefined) {
-    const timer = setInterval(() => process.ppid === runner || child.stdin.destroy(), RUNNER_POLL_MS).unref();
-    child.on('close', () => clearInterval(timer));
-  }
+  endWithRunner(child);
   for (const handle of [child, child.stdin, child.stdout, child.stderr]) handle.unref();
   return new Control(JSON.parse(addresses).control);
 }

@@ -15,7 +15,7 @@ export interface Options {
 
 export type Body = (balsa: Balsa, context: TestContext) => unknown;
 
-/** Returns a test function that resets the cluster, runs the body, and fails if a rule never hit. */
+/** Returns a test function that resets the cluster, runs the body, and fails if a rule never hit or a service died. */
 export function withBalsa(body: Body): (context?: TestContext) => Promise<void>;
 export function withBalsa(options: Options, body: Body): (context?: TestContext) => Promise<void>;
 
@@ -80,18 +80,87 @@ export interface AddRule<Arguments extends unknown[], Fields = Filters> {
   (...args: [...Arguments, fields?: Fields]): Promise<Rule>;
 }
 
-/** What the test knows about its application. */
+export type Processed = Iterable<Text | number | { topic: string; partition: number; offset: number | bigint }>;
+
+/** What the test knows. With `processed` or `group`, the verdict first waits until the groups catch up or stall. */
 export interface Expectations {
-  /** What the application has processed, once per time: keys, values or positions. */
-  processed?: Iterable<Text | { topic: string; partition: number; offset: number | bigint }>;
+  /**
+   * What the application has processed, once per time: keys, values, ids or positions. While the application runs,
+   * pass a function, which is called after the wait.
+   */
+  processed?: Processed | (() => Processed | Promise<Processed>);
   /** The group that has processed them, if there are several. */
   group?: string;
-  /** The keys or values that the application has reported as written. */
-  sent?: Iterable<Text>;
+  /** The keys, values or ids that the application has reported as written. */
+  sent?: Iterable<Text | number>;
+  /** Where a record has its id: a JSON pointer into the value, such as `/order/id`, or `header:NAME`. */
+  id?: string;
   /** Topics in which no key may occur twice. */
   uniqueKeys?: Iterable<string>;
   /** No record may be processed twice, even after a crash. */
   exactlyOnce?: boolean;
+  /** The kinds of findings that do not fail, such as `duplicated`. */
+  allow?: Iterable<string>;
+  /** The time without progress after which a group has stalled. Default: 30,000. */
+  stallTimeoutMs?: number;
+}
+
+export interface ServiceOptions {
+  /** Its consumer group. A kill then ends its session, so that no successor has to wait for that. */
+  group?: string;
+  /** Its client id or instance id. Without it, a kill ends the sessions of the whole group. */
+  member?: string;
+  /** Further environment variables. */
+  env?: Record<string, string>;
+  cwd?: string | URL;
+}
+
+/**
+ * A program under test, with the processes that it starts. They end with the test, even if that is killed. If the
+ * service does not do what a method waits for, the method rejects with an `AssertionError` that ends with its output.
+ */
+export interface Service {
+  readonly running: boolean;
+  /** Starts the command, and does not wait for it to connect. */
+  start(): Promise<this>;
+  /**
+   * Waits until a `hold` rule has a request, kills the service, drops the request, and starts the service again. The
+   * service's group defaults to that of the rule. Default timeout: 60,000.
+   */
+  crashAt(rule: Rule, options?: Timeout): Promise<void>;
+  /** Sends SIGKILL, and ends the service's session in its group. */
+  kill(): Promise<void>;
+  /** Sends SIGTERM, and returns the exit code. Kills the service and rejects after the timeout. Default: 30,000. */
+  stop(options?: Timeout): Promise<number>;
+  /** Returns the code of an expected exit. Kills the service and rejects after the timeout. Default: 60,000. */
+  wait(options?: Timeout): Promise<number>;
+  /** Sends SIGSTOP, which acts like a long pause for garbage collection. The connections stay open. */
+  freeze(): Promise<void>;
+  /** Sends SIGCONT. */
+  resume(): Promise<void>;
+  /** Waits until `processed()` has this line. Default timeout: 60,000. */
+  waitFor(line: string, options?: Timeout): Promise<void>;
+  /** Returns the lines that all starts of the service have appended to the file `BALSA_PROCESSED`. */
+  readonly processed: () => string[];
+  /** Returns the lines of the file `BALSA_SENT`. */
+  readonly sent: () => string[];
+  /** Returns the standard output and error of all starts. */
+  output(): string;
+}
+
+export interface NewRecord {
+  key?: Text;
+  value?: Text;
+  headers?: Record<string, Text>;
+  partition?: number;
+}
+
+export interface StoredRecord {
+  partition: number;
+  offset: number;
+  key: string | null;
+  value: string | null;
+  headers: Record<string, string | null>;
 }
 
 export interface Finding {
@@ -109,6 +178,10 @@ export interface Verdict {
   recordsChecked: number;
   report: string;
   findings: Finding[];
+  /** The findings of allowed kinds. */
+  allowed: Finding[];
+  /** How often records were processed beyond the first time. */
+  repeats: number;
 }
 
 export interface CheckFailed extends AssertionError {
@@ -126,14 +199,20 @@ export interface Balsa {
   /** The address of the control API. */
   readonly control: string;
 
+  /**
+   * Returns a program under test, which has not started yet. It gets the same environment as under `balsa test`, and
+   * `{kafka}` and `{grpc}` in its command stand for the addresses.
+   */
+  service(command: string[], options?: ServiceOptions): Service;
+
   createTopic(
     name: string,
     options?: { partitions?: number; replicationFactor?: number; configs?: Options['config'] },
   ): Promise<void>;
   /** Writes values or records. Creates the topic if necessary. */
-  produce(topic: string, records: Iterable<Text | { key?: Text; value?: Text; partition?: number }>): Promise<void>;
+  produce(topic: string, records: Iterable<Text | NewRecord>): Promise<void>;
   /** Returns the committed records. */
-  records(topic: string): Promise<{ partition: number; offset: number; key: string | null; value: string | null }[]>;
+  records(topic: string): Promise<StoredRecord[]>;
   /** Waits until the group has committed all records. */
   drain(group: string, options?: Timeout & { topics?: string[] }): Promise<void>;
 
@@ -181,7 +260,7 @@ export interface Balsa {
 
   /** Returns the findings of `check` instead of rejecting. */
   verdict(expectations?: Expectations): Promise<Verdict>;
-  /** Rejects with a {@link CheckFailed}, and writes a timeline, if records were lost, duplicated or skipped. */
+  /** Rejects with a {@link CheckFailed}, and writes a timeline, if records were lost, duplicated or left waiting. */
   check(expectations?: Expectations): Promise<void>;
   /** Rejects if a rule never hit, unless `check` has reported it. This runs after each test. */
   checkRules(): Promise<void>;

@@ -2,9 +2,10 @@
 import { AssertionError } from 'node:assert';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import { connect } from './control.js';
+import { connect, ControlError } from './control.js';
+import { Service } from './service.js';
 
-export { ControlError } from './control.js';
+export { ControlError };
 
 const OPTIONS = ['brokers', 'processes', 'config', 'reports'];
 
@@ -12,13 +13,18 @@ class Rule {
   #control;
   #path;
 
-  constructor(control, id) {
+  constructor(control, id, fields) {
     this.#control = control;
+    this.fields = fields;
     this.#path = `/rules/${id}`;
   }
 
+  status() {
+    return this.#control.call('GET', this.#path);
+  }
+
   async hits() {
-    return (await this.#control.call('GET', this.#path)).hits;
+    return (await this.status()).hits;
   }
 
   async wait(options) {
@@ -48,22 +54,22 @@ const listed = (values) =>
 /** The rest of the message lists requests, and so changes while the application runs. */
 const ruleOf = (message) => message.split(' never hit')[0];
 
-function expectationsOf({ processed, sent, uniqueKeys, exactlyOnce, ...others } = {}) {
-  // A consumed record has further fields, which the cluster would reject.
-  const name = (each) => (each?.topic ? { topic: each.topic, partition: each.partition, offset: each.offset } : each);
-  const lists = { processed: listed(processed)?.map(name), sent: listed(sent), uniqueKeys: listed(uniqueKeys) };
-  return { ...others, ...lists, exactlyOnce: exactlyOnce || undefined };
-}
-
 class Balsa {
   #control;
   #timeline;
+  #services;
   #reported = new Set();
 
-  constructor(control, { kafka, grpc }, timeline) {
+  constructor(control, { kafka, grpc }, timeline, services) {
+    this.#services = services;
     this.#control = control;
     this.#timeline = timeline;
     Object.assign(this, { kafka, grpc, control: control.url });
+  }
+
+  service(command, options) {
+    this.#services.push(new Service(this, command, options));
+    return this.#services.at(-1);
   }
 
   async createTopic(name, options) {
@@ -76,11 +82,13 @@ class Balsa {
 
   async records(topic) {
     const { records } = await this.#control.call('GET', '/records', { topic });
-    return records.map((record) => ({ key: null, value: null, ...record }));
+    return records.map((record) => ({ key: null, value: null, headers: {}, ...record }));
   }
 
   async drain(group, options) {
-    await this.#control.call('POST', '/drain', { group, ...options });
+    await this.#control.call('POST', '/drain', { group, ...options }).catch((error) => {
+      throw error instanceof ControlError ? new ControlError(error.message + this.#summary(), error.code) : error;
+    });
   }
 
   loseRequest(on, ...rest) {
@@ -175,14 +183,14 @@ class Balsa {
     const { records_checked: recordsChecked, ...others } = await this.#control.call(
       'POST',
       '/verdict',
-      expectationsOf(expectations),
+      await this.#expectations(expectations),
     );
     return { ...others, recordsChecked };
   }
 
   async check(given) {
     // The expectations are sent twice, and may hold an iterator.
-    const expectations = expectationsOf(given);
+    const expectations = await this.#expectations(given);
     const verdict = await this.verdict(expectations);
     if (verdict.passed) return;
     for (const { kind, message } of verdict.findings) {
@@ -190,7 +198,8 @@ class Balsa {
     }
     await mkdir(dirname(this.#timeline), { recursive: true });
     await writeFile(this.#timeline, await this.#control.call('POST', '/timeline', expectations));
-    const error = new AssertionError({ message: `${verdict.report.trimEnd()}\ntimeline: ${this.#timeline}` });
+    const message = `${verdict.report.trimEnd()}\ntimeline: ${this.#timeline}${this.#summary()}`;
+    const error = new AssertionError({ message });
     // They are not enumerable, since a test runner would print the findings a second time.
     throw Object.defineProperties(error, { verdict: { value: verdict }, timeline: { value: this.#timeline } });
   }
@@ -204,12 +213,30 @@ class Balsa {
     if (findings.length > 0) throw new AssertionError({ message: findings.join('\n') });
   }
 
+  #summary() {
+    return this.#services.map((service) => service.summary()).join('');
+  }
+
+  async #expectations({ processed, sent, uniqueKeys, allow, exactlyOnce, ...others } = {}) {
+    if (typeof processed === 'function') {
+      // This verdict only waits. Results that were read earlier would lack what is processed meanwhile.
+      const { group, stallTimeoutMs } = others;
+      await this.#control.call('POST', '/verdict', { processed: [], group, stallTimeoutMs });
+      processed = await processed();
+    }
+    // A consumed record has further fields, which the cluster would reject.
+    const name = (each) => (each?.topic ? { topic: each.topic, partition: each.partition, offset: each.offset } : each);
+    const lists = { processed: listed(processed)?.map(name), sent: listed(sent), uniqueKeys: listed(uniqueKeys) };
+    return { ...others, ...lists, allow: listed(allow), exactlyOnce: exactlyOnce || undefined };
+  }
+
   async #rule(path, fields, filters, during) {
     if (typeof filters === 'function') [filters, during] = [{}, filters];
     if (filters !== undefined && typeof filters !== 'object') {
       throw new TypeError(`The options of ${fields.do} must be an object, not ${filters}`);
     }
-    const rule = new Rule(this.#control, (await this.#control.call('POST', path, { ...filters, ...fields })).id);
+    const all = { ...filters, ...fields };
+    const rule = new Rule(this.#control, (await this.#control.call('POST', path, all)).id, all);
     if (!during) return rule;
     let result;
     try {
@@ -253,12 +280,19 @@ export function withBalsa(options, body) {
     }
     const user = { signal: context?.signal };
     users.set(control.url, user);
+    const services = [];
+    const closeServices = () => Promise.all(services.splice(0).map((service) => service.close()));
+    // This also runs if the body never returns.
+    context?.after?.(closeServices);
     try {
       await control.call('POST', '/reset');
-      const balsa = new Balsa(control, await control.call('GET', '/cluster'), timelineOf(context, options.reports));
+      const timeline = timelineOf(context, options.reports);
+      const balsa = new Balsa(control, await control.call('GET', '/cluster'), timeline, services);
       await body(balsa, context);
+      for (const service of services) await service.checkExit();
       await balsa.checkRules();
     } finally {
+      await closeServices();
       if (users.get(control.url) === user) users.delete(control.url);
     }
   };

@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { withBalsa } from 'balsa-test';
 import { pay } from './payments.js';
 import { refund } from './refunds.js';
-import { startService } from './service.js';
 import { placeOrder } from './shop.js';
 
 test('retry is safe', withBalsa(async (balsa) => {
@@ -18,23 +17,23 @@ test('payment survives failover', withBalsa(async (balsa) => {
   await balsa.check();
 }));
 
-test('crash skips no order', withBalsa(async (balsa, t) => {
+test('crash skips no order', withBalsa(async (balsa) => {
   await balsa.produce('orders', ['o-1', 'o-2', 'o-3']);
   const commit = await balsa.hold('commit', { group: 'billing', applied: true });
-  const billing = startService('billing', balsa, t);
+  const billing = await balsa.service(['node', 'billing.js']).start();
   await billing.crashAt(commit);
   await billing.waitFor('o-3');
-  await balsa.check({ processed: billing.processed() });
+  await balsa.check({ processed: billing.processed });
 }));
 
-test('rebalance repeats no order', withBalsa(async (balsa, t) => {
+test('rebalance repeats no order', withBalsa(async (balsa) => {
   await balsa.produce('orders', ['o-1', 'o-2']);
-  const shipping = startService('shipping', balsa, t);
+  const shipping = await balsa.service(['node', 'shipping.js']).start();
   await shipping.waitFor('o-2');
   await balsa.rebalance('shipping');
   await balsa.produce('orders', ['o-3']);
   await shipping.waitFor('o-3');
-  await balsa.check({ processed: shipping.processed() });
+  await balsa.check({ processed: shipping.processed });
 }));
 
 test('rejected refund is reported', withBalsa(async (balsa) => {
@@ -44,11 +43,12 @@ test('rejected refund is reported', withBalsa(async (balsa) => {
   await balsa.check({ sent: accepted });
 }));
 
-test('crash repeats no invoice', withBalsa(async (balsa, t) => {
+test('crash repeats no invoice', withBalsa(async (balsa) => {
   await balsa.produce('orders', ['o-1', 'o-2', 'o-3']);
   await balsa.createTopic('invoices');
   const commit = await balsa.hold('commit', { group: 'invoicing' });
-  await startService('invoicing', balsa, t).crashAt(commit);
+  const invoicing = await balsa.service(['node', 'invoicing.js']).start();
+  await invoicing.crashAt(commit);
   await balsa.drain('invoicing');
   await balsa.check();
 }));

@@ -1,5 +1,7 @@
 """Each test fails because of its service's bug, and passes with FIXED=1."""
 
+import sys
+
 from payments import Payments
 from refunds import Refunds
 from shop import Shop
@@ -17,23 +19,23 @@ def test_payment_survives_failover(balsa):
     balsa.check()
 
 
-def test_crash_skips_no_order(balsa, billing):
+def test_crash_skips_no_order(balsa):
     balsa.produce("orders", ["o-1", "o-2", "o-3"])
     with balsa.hold("commit", group="billing", applied=True) as commit:
-        billing.start()
+        billing = balsa.service([sys.executable, "billing.py"]).start()
         billing.crash_at(commit)
     billing.wait_for("o-3")
-    balsa.check(processed=billing.processed())
+    balsa.check(processed=billing.processed)
 
 
-def test_rebalance_repeats_no_order(balsa, shipping):
+def test_rebalance_repeats_no_order(balsa):
     balsa.produce("orders", ["o-1", "o-2"])
-    shipping.start()
+    shipping = balsa.service([sys.executable, "shipping.py"]).start()
     shipping.wait_for("o-2")
     balsa.rebalance("shipping")
     balsa.produce("orders", ["o-3"])
     shipping.wait_for("o-3")
-    balsa.check(processed=shipping.processed())
+    balsa.check(processed=shipping.processed)
 
 
 def test_rejected_refund_is_reported(balsa):
@@ -43,10 +45,9 @@ def test_rejected_refund_is_reported(balsa):
     balsa.check(sent=accepted)
 
 
-def test_crash_repeats_no_invoice(balsa, invoicing):
+def test_crash_repeats_no_invoice(balsa):
     balsa.produce("orders", ["o-1", "o-2", "o-3"])
     with balsa.hold("commit", group="invoicing") as commit:
-        invoicing.start()
-        invoicing.crash_at(commit)
+        balsa.service([sys.executable, "invoicing.py"]).start().crash_at(commit)
     balsa.drain("invoicing")
     balsa.check()

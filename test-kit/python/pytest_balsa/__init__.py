@@ -2,5 +2,17 @@
 
 from ._balsa import Balsa, CheckFailed, Finding, Record, Rule, Verdict, cluster
 from ._control import ControlError
+from ._service import Service, ServiceFailed
 
-__all__ = ["Balsa", "CheckFailed", "ControlError", "Finding", "Record", "Rule", "Verdict", "cluster"]
+__all__ = [
+    "Balsa",
+    "CheckFailed",
+    "ControlError",
+    "Finding",
+    "Record",
+    "Rule",
+    "Service",
+    "ServiceFailed",
+    "Verdict",
+    "cluster",
+]

@@ -1,17 +1,19 @@
 import os
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
-from ._control import Control, connect
+from ._control import Control, ControlError, connect
+from ._service import Service, Word
 
 Operation = Literal[
     "produce", "fetch", "commit", "join", "heartbeat", "end_transaction", "metadata", "receive", "acknowledge"
 ]
 Text = str | bytes
 Field = str | int | bool | None
+Processed = Iterable[Text | int | Mapping[str, str | int]]
 
 
 class Record(NamedTuple):
@@ -19,6 +21,7 @@ class Record(NamedTuple):
     offset: int
     key: str | None
     value: str | None
+    headers: dict[str, str | None]
 
 
 class Finding(NamedTuple):
@@ -37,13 +40,17 @@ class Verdict(NamedTuple):
     records_checked: int
     report: str
     findings: list[Finding]
+    # The findings of allowed kinds.
+    allowed: list[Finding]
+    # How often records were processed beyond the first time.
+    repeats: int
 
 
 class CheckFailed(AssertionError):
     """The verdict has findings."""
 
-    def __init__(self, verdict: Verdict, timeline: Path) -> None:
-        super().__init__(f"{verdict.report.rstrip()}\ntimeline: {timeline}")
+    def __init__(self, verdict: Verdict, timeline: Path, services: str = "") -> None:
+        super().__init__(f"{verdict.report.rstrip()}\ntimeline: {timeline}{services}")
         self.verdict = verdict
         self.timeline = timeline
 
@@ -51,13 +58,17 @@ class CheckFailed(AssertionError):
 class Rule:
     """Disturbs matching requests until it is removed, which the end of a with block does."""
 
-    def __init__(self, control: Control, status: Mapping[str, Any]) -> None:
+    def __init__(self, control: Control, status: Mapping[str, Any], **fields: Field) -> None:
         self._control = control
+        self._fields = fields
         self._path = f"/rules/{status['id']}"
 
     @property
     def hits(self) -> int:
-        return int(self._control.call("GET", self._path)["hits"])
+        return int(self._status()["hits"])
+
+    def _status(self) -> Any:
+        return self._control.call("GET", self._path)
 
     def wait(self, hits: int = 1, *, timeout_ms: int | None = None) -> None:
         """Waits until the rule has hit this often."""
@@ -103,11 +114,33 @@ class Balsa:
         directory = Path(reports or os.environ.get("BALSA_REPORTS") or "balsa-reports").absolute()
         self._timeline = directory / (re.sub(r"[^\w.-]+", "-", name, flags=re.ASCII).strip("-")[-200:] + ".html")
         self._reported: set[str] = set()
+        self._services: list[Service] = []
         self.reset()
         addresses = control.call("GET", "/cluster")
         self.kafka: str = addresses["kafka"]
         self.grpc: str = addresses["grpc"]
         self.control = control.url
+
+    def service(
+        self,
+        command: Sequence[Word],
+        *,
+        group: str | None = None,
+        member: str | None = None,
+        env: Mapping[str, str] | None = None,
+        cwd: Word | None = None,
+    ) -> Service:
+        """Returns a program under test, which has not started yet. It gets the same environment as under balsa test.
+
+        Args:
+            command: the program and its arguments, in which {kafka} and {grpc} stand for the addresses.
+            group: its consumer group. A kill then ends its session, so that no successor has to wait for that.
+            member: its client id or instance id. Without it, a kill ends the sessions of the whole group.
+            env: further environment variables.
+            cwd: its working directory.
+        """
+        self._services.append(Service(self, command, group, member, env or {}, cwd))
+        return self._services[-1]
 
     def create_topic(
         self,
@@ -121,18 +154,22 @@ class Balsa:
             "POST", "/topics", name=name, partitions=partitions, replication_factor=replication_factor, configs=configs
         )
 
-    def produce(self, topic: str, records: Iterable[Text | Mapping[str, Text | int | None]]) -> None:
-        """Writes values, or dicts with key, value and partition. Creates the topic if necessary."""
+    def produce(self, topic: str, records: Iterable[Text | Mapping[str, object]]) -> None:
+        """Writes values, or dicts with key, value, headers and partition. Creates the topic if necessary."""
         self._control.call("POST", "/records", topic=topic, records=_listed(records))
 
     def records(self, topic: str) -> list[Record]:
         """Returns the committed records."""
         records = self._control.call("GET", "/records", topic=topic)["records"]
-        return [Record(*map(record.get, Record._fields)) for record in records]
+        return [Record._make(map({"headers": {}, **record}.get, Record._fields)) for record in records]
 
     def drain(self, group: str, topics: Iterable[str] | None = None, *, timeout_ms: int | None = None) -> None:
         """Waits until the group has committed all records."""
-        self._control.call("POST", "/drain", group=group, topics=_listed(topics), timeout_ms=timeout_ms)
+        __tracebackhide__ = True
+        try:
+            self._control.call("POST", "/drain", group=group, topics=_listed(topics), timeout_ms=timeout_ms)
+        except ControlError as error:
+            raise ControlError(f"{error}{self._summary()}", error.code) from None
 
     def lose_request(self, on: Operation, **filters: Field) -> Rule:
         """Closes the connection before a request takes effect."""
@@ -221,38 +258,55 @@ class Balsa:
     def verdict(self, **expectations: Any) -> Verdict:
         """Takes the arguments of check, and returns the findings instead of raising them."""
         verdict = self._control.call("POST", "/verdict", **self._expectations(**expectations))
-        findings = [Finding(*(each[name] for name in (*Finding._fields[:-1], "count"))) for each in verdict["findings"]]
-        return Verdict(verdict["passed"], verdict["records_checked"], verdict["report"], findings)
+        findings, allowed = _findings(verdict["findings"]), _findings(verdict["allowed"])
+        return Verdict(
+            verdict["passed"], verdict["records_checked"], verdict["report"], findings, allowed, verdict["repeats"]
+        )
 
     def check(
         self,
         *,
-        processed: Iterable[Text | Mapping[str, str | int]] | None = None,
+        processed: Processed | Callable[[], Processed] | None = None,
         group: str | None = None,
-        sent: Iterable[Text] | None = None,
+        sent: Iterable[Text | int] | None = None,
+        id: str | None = None,
         unique_keys: Iterable[str] | None = None,
         exactly_once: bool = False,
+        allow: Iterable[str] | None = None,
+        stall_timeout_ms: int | None = None,
     ) -> None:
-        """Raises CheckFailed, and writes a timeline, if records were lost, duplicated or skipped.
+        """Raises CheckFailed, and writes a timeline, if records were lost, duplicated, reordered or left waiting.
+
+        With processed or group, it first waits until the groups have caught up or have stalled.
 
         Args:
-            processed: what the application has processed, once per time: keys, values, or dicts with topic,
-                partition and offset.
+            processed: what the application has processed, once per time: keys, values, ids, or dicts with topic,
+                partition and offset. While the application runs, pass a function, which is called after that wait.
             group: the group that has processed them, if there are several.
-            sent: the keys or values that the application has reported as written.
+            sent: the keys, values or ids that the application has reported as written.
+            id: where a record has its id: a JSON pointer into the value, such as "/order/id", or "header:NAME".
             unique_keys: topics in which no key may occur twice.
             exactly_once: no record may be processed twice, even after a crash.
+            allow: the kinds of findings that do not fail, such as "duplicated".
+            stall_timeout_ms: the time without progress after which a group has stalled. The default is 30,000.
         """
         __tracebackhide__ = True
         expectations = self._expectations(
-            processed=processed, group=group, sent=sent, unique_keys=unique_keys, exactly_once=exactly_once
+            processed=processed,
+            group=group,
+            sent=sent,
+            id=id,
+            unique_keys=unique_keys,
+            exactly_once=exactly_once,
+            allow=allow,
+            stall_timeout_ms=stall_timeout_ms,
         )
         verdict = self.verdict(**expectations)
         if not verdict.passed:
             self._reported.update(_rule_of(each.message) for each in verdict.findings if each.kind == "rule_never_hit")
             self._timeline.parent.mkdir(parents=True, exist_ok=True)
             self._timeline.write_text(self._control.call("POST", "/timeline", **expectations), encoding="utf-8")
-            raise CheckFailed(verdict, self._timeline)
+            raise CheckFailed(verdict, self._timeline, self._summary())
 
     def check_rules(self) -> None:
         """Fails if a rule never hit, unless check has reported it. This runs after each test."""
@@ -262,20 +316,40 @@ class Balsa:
             remedy = "correct the rule's filter, or keep the rule until the application has sent the request"
             raise AssertionError("\n".join(f"rule_never_hit: {each}\n  fix:    {remedy}" for each in unreported))
 
-    @staticmethod
-    def _expectations(**expectations: Any) -> dict[str, Any]:
-        # An iterator becomes a list, since check sends the expectations twice.
-        return {
-            name: list(value) if isinstance(value, Iterator) else value if name == "group" else _listed(value)
-            for name, value in expectations.items()
-            if value is not False
-        }
+    def _check_end(self) -> None:
+        """Runs after a test that has passed."""
+        __tracebackhide__ = True
+        for service in self._services:
+            service._check_exit()
+        self.check_rules()
+
+    def _close(self) -> None:
+        while self._services:
+            self._services.pop()._close()
+
+    def _summary(self) -> str:
+        return "".join(service._summary() for service in self._services)
+
+    def _expectations(self, **given: Any) -> dict[str, Any]:
+        if callable(given.get("processed")):
+            # This verdict only waits. Results that were read earlier would lack what is processed meanwhile.
+            waiting = {name: given.get(name) for name in ("group", "stall_timeout_ms")}
+            self._control.call("POST", "/verdict", processed=[], **waiting)
+            given["processed"] = given["processed"]()
+        for name in {"processed", "sent", "unique_keys", "allow"} & given.keys():
+            # An iterator becomes a list, since check sends the expectations twice.
+            given[name] = list(given[name]) if isinstance(given[name], Iterator) else _listed(given[name])
+        return {name: value for name, value in given.items() if value is not False}
 
     def _rule(self, do: str, on: Operation, **fields: Field) -> Rule:
-        return Rule(self._control, self._control.call("POST", "/rules", do=do, on=on, **fields))
+        return Rule(self._control, self._control.call("POST", "/rules", do=do, on=on, **fields), do=do, **fields)
 
     def _fault(self, do: str, **fields: Field) -> Any:
         return self._control.call("POST", "/faults", do=do, **fields)
+
+
+def _findings(findings: Iterable[Mapping[str, Any]]) -> list[Finding]:
+    return [Finding(*(each[name] for name in (*Finding._fields[:-1], "count"))) for each in findings]
 
 
 def _rule_of(message: str) -> str:
@@ -298,5 +372,8 @@ def begin(
 def cluster(name: str = "timeline", **options: Any) -> Iterator[Balsa]:
     """Runs one test without pytest. name names its timeline; the options are brokers, processes, config and reports."""
     balsa = begin(name, **options)
-    yield balsa
-    balsa.check_rules()
+    try:
+        yield balsa
+        balsa._check_end()
+    finally:
+        balsa._close()

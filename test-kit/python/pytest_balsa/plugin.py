@@ -1,5 +1,7 @@
 """The fixture and the marker balsa."""
 
+from collections.abc import Iterator
+
 import pytest
 
 from ._balsa import Balsa, begin
@@ -12,7 +14,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.fixture
-def balsa(request: pytest.FixtureRequest) -> Balsa:
+def balsa(request: pytest.FixtureRequest) -> Iterator[Balsa]:
     """An empty, healthy Balsa cluster that injects faults and checks what the application did."""
     options = {}
     # The test's own marker takes precedence over those of its class and module.
@@ -21,7 +23,8 @@ def balsa(request: pytest.FixtureRequest) -> Balsa:
             raise TypeError("the marker balsa takes only keywords, as in @pytest.mark.balsa(brokers=5)")
         options.update(marker.kwargs)
     request.node.stash[_BALSA] = handle = begin(request.node.nodeid, **options)
-    return handle
+    yield handle
+    handle._close()
 
 
 @pytest.hookimpl(trylast=True)
@@ -29,4 +32,4 @@ def pytest_runtest_call(item: pytest.Item) -> None:
     """Runs only after a test that has passed. In a fixture's teardown, this would be an error beside a passed test."""
     __tracebackhide__ = True
     if _BALSA in item.stash:
-        item.stash[_BALSA].check_rules()
+        item.stash[_BALSA]._check_end()

@@ -1,6 +1,5 @@
 package example;
 
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,39 +11,29 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /** Writes a receipt for each order. Bug: without a transaction, a crash before the commit repeats the receipts. */
-final class Receipts extends Worker {
-    Receipts(String bootstrap) {
-        super(bootstrap, "receipts");
-    }
-
-    @Override
-    void consume(Consumer<String, String> consumer) {
+final class Receipts {
+    public static void main(String[] arguments) {
         Producer<String, String> producer = Clients.producer(
-                bootstrap, "receipts", Clients.FIXED ? Map.of("transactional.id", "receipts") : Map.of());
-        try {
+                Clients.bootstrap(), "receipts", Clients.FIXED ? Map.of("transactional.id", "receipts") : Map.of());
+        if (Clients.FIXED) {
+            producer.initTransactions();
+        }
+        Consumer<String, String> consumer = Clients.consumer("receipts");
+        consumer.subscribe(List.of("orders"));
+        while (true) {
+            ConsumerRecords<String, String> orders = consumer.poll(Clients.POLL_TIMEOUT);
+            if (orders.isEmpty()) {
+                continue;
+            }
             if (Clients.FIXED) {
-                producer.initTransactions();
+                producer.beginTransaction();
+                write(producer, orders);
+                producer.sendOffsetsToTransaction(nextOffsets(orders), consumer.groupMetadata());
+                producer.commitTransaction();
+            } else {
+                write(producer, orders);
+                consumer.commitSync();
             }
-            consumer.subscribe(List.of("orders"));
-            while (true) {
-                ConsumerRecords<String, String> orders = consumer.poll(POLL_TIMEOUT);
-                if (orders.isEmpty()) {
-                    continue;
-                }
-                if (Clients.FIXED) {
-                    producer.beginTransaction();
-                    write(producer, orders);
-                    producer.sendOffsetsToTransaction(nextOffsets(orders), consumer.groupMetadata());
-                    producer.commitTransaction();
-                } else {
-                    write(producer, orders);
-                    consumer.commitSync();
-                }
-            }
-        } finally {
-            // Closing fails on an interrupted thread. Without a timeout, it leaves a transaction open, as a crash does.
-            Thread.interrupted();
-            producer.close(Duration.ZERO);
         }
     }
 

@@ -7,6 +7,7 @@ import static dev.balsa.junit.Requests.produce;
 import dev.balsa.junit.Balsa;
 import dev.balsa.junit.BalsaTest;
 import dev.balsa.junit.Rule;
+import dev.balsa.junit.Service;
 
 /** Each test fails with its service's bug, and passes with {@code FIXED=1}. */
 class ServicesTest {
@@ -29,25 +30,21 @@ class ServicesTest {
     @BalsaTest
     void crashAfterACommitSkipsNoOrder(Balsa balsa) {
         balsa.produce("orders", "o-1", "o-2", "o-3");
-        try (var billing = new Billing(balsa.kafka());
-                Rule commit = balsa.hold(commit().group("billing").applied(true))) {
-            billing.start();
-            commit.await();
-            billing.crash();
-            balsa.check(expectations().processed(billing.invoiced()));
-        }
+        Rule commit = balsa.hold(commit().group("billing").applied(true));
+        Service billing = balsa.service(Billing.class).start();
+        billing.crashAt(commit);
+        balsa.check(expectations().processed(billing::processed));
     }
 
     @BalsaTest
-    void rebalanceShipsNoOrderTwice(Balsa balsa) throws Exception {
+    void rebalanceShipsNoOrderTwice(Balsa balsa) {
         balsa.produce("orders", "o-1");
-        try (var shipping = new Shipping(balsa.kafka())) {
-            shipping.start();
-            shipping.awaitShipped("o-1");
-            balsa.rebalance("shipping");
-            balsa.produce("orders", "o-2");
-            balsa.check(expectations().processed(shipping.awaitShipped("o-2")));
-        }
+        Service shipping = balsa.service(Shipping.class).start();
+        shipping.awaitProcessed("o-1");
+        balsa.rebalance("shipping");
+        balsa.produce("orders", "o-2");
+        shipping.awaitProcessed("o-2");
+        balsa.check(expectations().processed(shipping::processed));
     }
 
     @BalsaTest
@@ -62,13 +59,9 @@ class ServicesTest {
     @BalsaTest
     void crashBeforeACommitRepeatsNoReceipt(Balsa balsa) {
         balsa.produce("orders", "o-1", "o-2", "o-3");
-        try (var receipts = new Receipts(balsa.kafka()); Rule commit = balsa.hold(commit().group("receipts"))) {
-            receipts.start();
-            commit.await();
-            receipts.crash();
-            receipts.start();
-            balsa.drain("receipts");
-            balsa.check();
-        }
+        Rule commit = balsa.hold(commit().group("receipts"));
+        balsa.service(Receipts.class).start().crashAt(commit);
+        balsa.drain("receipts");
+        balsa.check();
     }
 }

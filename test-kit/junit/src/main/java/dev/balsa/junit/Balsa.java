@@ -5,7 +5,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,7 @@ public final class Balsa implements AutoCloseable {
     private final Path reportDirectory;
     private final String kafka;
     private final String grpc;
+    private final Queue<Service> services = new ConcurrentLinkedQueue<>();
     private final AtomicInteger lastRule = new AtomicInteger();
     /** A failed check has covered the rules up to this id. */
     private volatile int lastReportedRule;
@@ -86,6 +90,21 @@ public final class Balsa implements AutoCloseable {
         return (fields.fields().containsKey("broker") ? fields : control.get("/broker", fields)).integer("broker");
     }
 
+    /**
+     * Returns a program under test, which has not started yet. It gets the same environment as under {@code balsa test}.
+     *
+     * @param command the program and its arguments, in which {@code {kafka}} and {@code {grpc}} stand for the addresses
+     */
+    public Service service(String... command) {
+        return addService(String.join(" ", command), List.of(command));
+    }
+
+    /** Returns a {@linkplain #service(String...) service} that runs a class in a new JVM, on this JVM's class path. */
+    public Service service(Class<?> main) {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        return addService(main.getName(), List.of(java, "-cp", System.getProperty("java.class.path"), main.getName()));
+    }
+
     /** Creates a topic with one partition. Clients also create topics by using them. */
     public void createTopic(String name) {
         createTopic(name, 1);
@@ -114,8 +133,10 @@ public final class Balsa implements AutoCloseable {
     /** Writes records, and creates the topic if necessary. No rule hits this write. */
     public void produce(String topic, List<NewRecord> records) {
         List<Json> encoded = records.stream()
-                .map(each ->
-                        Json.of("key", each.key()).with("value", each.value()).with("partition", each.partition()))
+                .map(each -> Json.of("key", each.key())
+                        .with("value", each.value())
+                        .with("partition", each.partition())
+                        .with("headers", each.headers()))
                 .toList();
         control.post("/records", Json.of("topic", topic).with("records", encoded));
     }
@@ -127,18 +148,19 @@ public final class Balsa implements AutoCloseable {
                         each.integer("partition"),
                         each.number("offset"),
                         each.textOrNull("key"),
-                        each.textOrNull("value")))
+                        each.textOrNull("value"),
+                        each.texts("headers")))
                 .toList();
     }
 
     /** Waits up to 60 seconds until a group has committed all records of the topics, by default of its own topics. */
     public void drain(String group, String... topics) {
-        control.post("/drain", drainOf(group, topics));
+        drain(drainOf(group, topics));
     }
 
     /** Waits until a group has committed all records of the topics, by default of its own topics. */
     public void drain(String group, Duration timeout, String... topics) {
-        control.post("/drain", drainOf(group, topics).with(Control.TIMEOUT_FIELD, timeout.toMillis()));
+        drain(drainOf(group, topics).with(Control.TIMEOUT_FIELD, timeout.toMillis()));
     }
 
     /** Closes the connection before a request takes effect. A gRPC call fails with {@code UNAVAILABLE} instead. */
@@ -179,7 +201,7 @@ public final class Balsa implements AutoCloseable {
      * write only with {@code acks=1}. The topic needs three replicas.
      */
     public Rule loseUnreplicated(String topic) {
-        return toRule(inject("lose_unreplicated", Json.of("topic", topic)));
+        return injectRule("lose_unreplicated", Json.of("topic", topic));
     }
 
     /** Applies {@link #loseUnreplicated(String)} to the first write of an action, and waits for the new leader. */
@@ -194,12 +216,12 @@ public final class Balsa implements AutoCloseable {
 
     /** Fails every write and read of an existing topic as if it had no leader, until the rule is closed. */
     public Rule unavailable(String topic) {
-        return toRule(inject("unavailable", Json.of("topic", topic)));
+        return injectRule("unavailable", Json.of("topic", topic));
     }
 
     /** Makes an existing topic unavailable for a time, and returns at once. */
     public Rule unavailable(String topic, Duration duration) {
-        return toRule(inject("unavailable", Json.of("topic", topic).with("ms", duration.toMillis())));
+        return injectRule("unavailable", Json.of("topic", topic).with("ms", duration.toMillis()));
     }
 
     /** Ends a broker abruptly, and returns its id. It stays down. */
@@ -306,7 +328,7 @@ public final class Balsa implements AutoCloseable {
 
     /** Returns the verdict, given what the test knows about its application. */
     public Verdict verdict(Expectations expectations) {
-        return Verdict.of(control.post("/verdict", expectations.fields()));
+        return verdict(fieldsOf(expectations));
     }
 
     /**
@@ -326,7 +348,8 @@ public final class Balsa implements AutoCloseable {
      *     property {@code balsa.reports} or the environment variable {@code BALSA_REPORTS} names.
      */
     public void check(Expectations expectations) {
-        Verdict verdict = verdict(expectations);
+        Json fields = fieldsOf(expectations);
+        Verdict verdict = verdict(fields);
         if (verdict.passed()) {
             return;
         }
@@ -334,16 +357,17 @@ public final class Balsa implements AutoCloseable {
         String report = verdict.report().stripTrailing();
         Path timeline;
         try {
-            timeline = Reports.write(reportDirectory, test, control.send("POST", "/timeline", expectations.fields()));
+            timeline = Reports.write(reportDirectory, test, control.send("POST", "/timeline", fields));
         } catch (IOException | TestClusterException e) {
-            throw new AssertionError(report + "\nThe timeline was not written: " + e, e);
+            throw new AssertionError(report + "\nThe timeline was not written: " + e + summary(), e);
         }
-        throw new AssertionError(report + "\nTimeline: " + timeline.toUri());
+        throw new AssertionError(report + "\nTimeline: " + timeline.toUri() + summary());
     }
 
-    /** Ends the cluster and deletes its files, unless {@code BALSA_CONTROL} named it. */
+    /** Kills the services. Ends the cluster and deletes its files, unless {@code BALSA_CONTROL} named it. */
     @Override
     public void close() {
+        closeServices();
         if (process != null) {
             process.close();
         }
@@ -358,6 +382,16 @@ public final class Balsa implements AutoCloseable {
         reset();
     }
 
+    void failIfServiceExited() {
+        services.forEach(Service::failIfExited);
+    }
+
+    void closeServices() {
+        for (Service service = services.poll(); service != null; service = services.poll()) {
+            service.close();
+        }
+    }
+
     void failIfRuleNeverHit() {
         Json rules = control.get("/rules", Json.EMPTY);
         List<String> messages = rules.list("never_hit", String.class);
@@ -368,17 +402,48 @@ public final class Balsa implements AutoCloseable {
         }
     }
 
+    private Service addService(String name, List<String> command) {
+        Service service = new Service(control, kafka, grpc, name, command);
+        services.add(service);
+        return service;
+    }
+
+    private String summary() {
+        return services.stream().map(Service::summary).collect(Collectors.joining());
+    }
+
+    private void drain(Json fields) {
+        try {
+            control.post("/drain", fields);
+        } catch (TestClusterException e) {
+            throw new TestClusterException(e.code(), e.getMessage() + summary(), e.getCause());
+        }
+    }
+
+    private Json fieldsOf(Expectations expectations) {
+        return expectations.fields(this::verdict);
+    }
+
+    private Verdict verdict(Json fields) {
+        return Verdict.of(control.post("/verdict", fields));
+    }
+
     private Json inject(String fault, Json fields) {
         return control.post("/faults", fields.with("do", fault));
     }
 
     private Rule addRule(String fault, Json fields) {
-        return toRule(control.post("/rules", fields.with("do", fault)));
+        Json request = fields.with("do", fault);
+        return toRule(control.post("/rules", request), request);
     }
 
-    private Rule toRule(Json status) {
+    private Rule injectRule(String fault, Json fields) {
+        return toRule(inject(fault, fields), fields);
+    }
+
+    private Rule toRule(Json status, Json fields) {
         lastRule.accumulateAndGet(status.integer("id"), Math::max);
-        return new Rule(control, status);
+        return new Rule(control, status, fields);
     }
 
     private static Json topic(String name, int partitions, Map<String, String> configs) {

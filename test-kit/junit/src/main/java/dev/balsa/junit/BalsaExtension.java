@@ -29,9 +29,16 @@ final class BalsaExtension implements BeforeEachCallback, AfterEachCallback, Par
 
     @Override
     public void afterEach(ExtensionContext context) {
-        if (context.getExecutionException().isEmpty()) {
-            inProgress(context).ifPresent(Balsa::failIfRuleNeverHit);
-        }
+        inProgress(context).ifPresent(balsa -> {
+            try {
+                if (context.getExecutionException().isEmpty()) {
+                    balsa.failIfServiceExited();
+                    balsa.failIfRuleNeverHit();
+                }
+            } finally {
+                balsa.closeServices();
+            }
+        });
     }
 
     @Override

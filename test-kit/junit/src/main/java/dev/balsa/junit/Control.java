@@ -12,10 +12,12 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** A client of the control API that {@code docs/reference/test-cluster.md} describes. Thread-safe. */
 final class Control {
     static final String TIMEOUT_FIELD = "timeout_ms";
+    static final String STALL_TIMEOUT_FIELD = "stall_timeout_ms";
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     /** The cluster limits its own waits, so this only ends a request to a frozen cluster. */
@@ -56,7 +58,10 @@ final class Control {
 
     /** Returns the body of the response. */
     String send(String method, String path, Json fields) {
-        long waitMs = fields.fields().containsKey(TIMEOUT_FIELD) ? Math.max(0, fields.number(TIMEOUT_FIELD)) : 0;
+        long waitMs = Stream.of(TIMEOUT_FIELD, STALL_TIMEOUT_FIELD)
+                .filter(fields.fields()::containsKey)
+                .mapToLong(name -> Math.max(0, fields.number(name)))
+                .sum();
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + path))
                 .timeout(RESPONSE_TIMEOUT.plusMillis(waitMs))
                 .header("Content-Type", "application/json")

@@ -1,17 +1,22 @@
 package dev.balsa.junit;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a test knows about its application, for the verdict to compare with the logs. Immutable.
+ * What a test knows about its application, for the verdict to compare with the logs. With processed records or a group, the verdict first waits until the groups have caught up or have stalled. Immutable.
  *
  * <pre>{@code
- * balsa.check(expectations().processed(billing.invoiced()));
+ * balsa.check(expectations().processed(billing::processed));
  * }</pre>
  */
 public final class Expectations {
     private final Json fields;
+    private final @Nullable Supplier<? extends Collection<String>> results;
 
     /**
      * The place of a record in a log.
@@ -22,29 +27,33 @@ public final class Expectations {
      */
     public record Position(String topic, int partition, long offset) {}
 
-    private Expectations(Json fields) {
+    private Expectations(Json fields, @Nullable Supplier<? extends Collection<String>> results) {
         this.fields = fields;
+        this.results = results;
     }
 
     /** Returns empty expectations, to which the other methods add. */
     public static Expectations expectations() {
-        return new Expectations(Json.EMPTY);
+        return new Expectations(Json.EMPTY, null);
     }
 
-    /** Lists the whole key or value of each record that the application has processed, once per time. */
+    /** Lists the whole key or value, or the {@link #id}, of each record that the application has processed, once per time. */
     public Expectations processed(Collection<String> keysOrValues) {
-        return with("processed", List.copyOf(keysOrValues));
+        return withProcessed(List.copyOf(keysOrValues));
+    }
+
+    /** Reads that list after the groups have caught up. Use this form while the application runs. */
+    public Expectations processed(Supplier<? extends Collection<String>> results) {
+        return new Expectations(fields.with("processed", List.of()), results);
     }
 
     /** Replaces {@link #processed} for records that are not text. */
     public Expectations processedPositions(Collection<Position> positions) {
-        return with(
-                "processed",
-                positions.stream()
-                        .map(each -> Json.of("topic", each.topic())
-                                .with("partition", each.partition())
-                                .with("offset", each.offset()))
-                        .toList());
+        return withProcessed(positions.stream()
+                .map(each -> Json.of("topic", each.topic())
+                        .with("partition", each.partition())
+                        .with("offset", each.offset()))
+                .toList());
     }
 
     /** Names the group that has processed the records, if there are several. */
@@ -67,12 +76,40 @@ public final class Expectations {
         return with("unique_keys", List.of(topics));
     }
 
-    Json fields() {
-        return fields;
+    /**
+     * Says where a record has the id by which {@code processed} and {@link #sent} list it.
+     *
+     * @param place a JSON pointer into the value, such as {@code /order/id}, or {@code header:NAME}
+     */
+    public Expectations id(String place) {
+        return with("id", place);
+    }
+
+    /** Names the kinds of findings that do not fail, such as {@code duplicated}. */
+    public Expectations allow(String... kinds) {
+        return with("allow", List.of(kinds));
+    }
+
+    /** Sets the time without progress after which a group has stalled. The default is 30 seconds. */
+    public Expectations stallTimeout(Duration timeout) {
+        return with(Control.STALL_TIMEOUT_FIELD, timeout.toMillis());
+    }
+
+    /** @param catchUp requests a verdict, only to wait for the groups before the results are read */
+    Json fields(Consumer<Json> catchUp) {
+        if (results == null) {
+            return fields;
+        }
+        catchUp.accept(fields);
+        return fields.with("processed", List.copyOf(results.get()));
+    }
+
+    private Expectations withProcessed(List<?> processed) {
+        return new Expectations(fields.with("processed", processed), null);
     }
 
     private Expectations with(String name, Object value) {
-        return new Expectations(fields.with(name, value));
+        return new Expectations(fields.with(name, value), results);
     }
 
     @Override

@@ -72,6 +72,12 @@ final class Json {
         return elements.stream().map(elementType::cast).toList();
     }
 
+    /** Returns an object whose values are all text. It is empty if the field is absent. */
+    Map<String, String> texts(String name) {
+        Json object = fields.containsKey(name) ? get(name, Json.class) : EMPTY;
+        return object.fields.keySet().stream().collect(Collectors.toUnmodifiableMap(key -> key, object::text));
+    }
+
     private <T> T get(String name, Class<T> type) {
         Object value = fields.get(name);
         if (value == null || !type.isInstance(value)) {

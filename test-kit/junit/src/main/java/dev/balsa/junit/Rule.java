@@ -1,6 +1,7 @@
 package dev.balsa.junit;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fault that waits for matching client requests. It ends when it is closed, or with its test. A rule that never hit
@@ -10,9 +11,11 @@ public final class Rule implements AutoCloseable {
     private final Control control;
     private final String path;
     private final String description;
+    private final Json fields;
 
-    Rule(Control control, Json status) {
+    Rule(Control control, Json status, Json fields) {
         this.control = control;
+        this.fields = fields;
         this.path = "/rules/" + status.integer("id");
         this.description = status.text("rule");
     }
@@ -60,6 +63,16 @@ public final class Rule implements AutoCloseable {
                 throw e;
             }
         }
+    }
+
+    boolean isHolding() {
+        return control.get(path, Json.EMPTY).integer("held") > 0;
+    }
+
+    /** Returns a field of the request that has added this rule. */
+    @Nullable
+    String field(String name) {
+        return fields.textOrNull(name);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.balsa.junit;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,9 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param offset the offset
  * @param key the key as UTF-8 text, or null
  * @param value the value as UTF-8 text, or null
+ * @param headers the headers that have a value, as UTF-8 text
  */
 public record StoredRecord(
         int partition,
         long offset,
         @Nullable String key,
-        @Nullable String value) {}
+        @Nullable String value,
+        Map<String, String> headers) {}

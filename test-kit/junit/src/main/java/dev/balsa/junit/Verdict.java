@@ -9,8 +9,16 @@ import java.util.List;
  * @param recordsChecked the number of records that were compared
  * @param report the findings as text for people
  * @param findings the bugs
+ * @param allowed the findings of the kinds that {@link Expectations#allow} names
+ * @param repeats how often records were processed beyond the first time
  */
-public record Verdict(boolean passed, long recordsChecked, String report, List<Finding> findings) {
+public record Verdict(
+        boolean passed,
+        long recordsChecked,
+        String report,
+        List<Finding> findings,
+        List<Finding> allowed,
+        int repeats) {
     /**
      * One bug. A text is empty if it does not apply.
      *
@@ -26,7 +34,17 @@ public record Verdict(boolean passed, long recordsChecked, String report, List<F
             String kind, String client, String topic, String message, String fault, String remedy, int count) {}
 
     static Verdict of(Json json) {
-        List<Finding> findings = json.list("findings", Json.class).stream()
+        return new Verdict(
+                json.flag("passed"),
+                json.number("records_checked"),
+                json.text("report"),
+                findings(json, "findings"),
+                findings(json, "allowed"),
+                json.integer("repeats"));
+    }
+
+    private static List<Finding> findings(Json json, String name) {
+        return json.list(name, Json.class).stream()
                 .map(each -> new Finding(
                         each.text("kind"),
                         each.text("client"),
@@ -36,6 +54,5 @@ public record Verdict(boolean passed, long recordsChecked, String report, List<F
                         each.text("remedy"),
                         each.integer("count")))
                 .toList();
-        return new Verdict(json.flag("passed"), json.number("records_checked"), json.text("report"), findings);
     }
 }

@@ -41,7 +41,9 @@ class CheckTest {
                 Json.of("passed", false)
                         .with("records_checked", 1)
                         .with("report", "lost: o-1")
-                        .with("findings", List.of()));
+                        .with("findings", List.of())
+                        .with("allowed", List.of())
+                        .with("repeats", 0));
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         server.createContext("/", this::respond);
         server.start();
@@ -66,6 +68,17 @@ class CheckTest {
             assertEquals("<html>", Files.readString(reports.resolve(file)));
         }
         assertEquals("{\"processed\":[]}", requests.get("POST /timeline"));
+    }
+
+    @Test
+    void resultsAreReadAfterTheGroupsHaveCaughtUp() {
+        var expectations = Expectations.expectations()
+                .processed(() -> List.of(requests.getOrDefault("POST /verdict", "early")))
+                .group("g");
+        assertThrows(AssertionError.class, () -> balsa.check(expectations));
+        assertEquals(
+                List.of("{\"processed\":[],\"group\":\"g\"}"),
+                Json.parse(requests.getOrDefault("POST /timeline", "{}")).list("processed", String.class));
     }
 
     @Test
