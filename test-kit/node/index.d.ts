@@ -82,11 +82,11 @@ export interface AddRule<Arguments extends unknown[], Fields = Filters> {
 
 export type Processed = Iterable<Text | number | { topic: string; partition: number; offset: number | bigint }>;
 
-/** What the test knows. With `processed` or `group`, the verdict first waits until the groups catch up or stall. */
+/** What the test knows. With `processed` or `group`, the verdict waits until the groups catch up or stall. */
 export interface Expectations {
   /**
    * What the application has processed, once per time: keys, values, ids or positions. While the application runs,
-   * pass a function, which is called after the wait.
+   * pass a function, which is called again until the list is complete.
    */
   processed?: Processed | (() => Processed | Promise<Processed>);
   /** The group that has processed them, if there are several. */
@@ -160,7 +160,7 @@ export interface StoredRecord {
   offset: number;
   key: string | null;
   value: string | null;
-  headers: Record<string, string | null>;
+  headers: Record<string, string>;
 }
 
 export interface Finding {

@@ -8,6 +8,8 @@ import { Service } from './service.js';
 export { ControlError };
 
 const OPTIONS = ['brokers', 'processes', 'config', 'reports'];
+/** Ends the repetition of a verdict for an application that never stops processing. */
+const MAX_VERDICTS = 3;
 
 class Rule {
   #control;
@@ -82,7 +84,7 @@ class Balsa {
 
   async records(topic) {
     const { records } = await this.#control.call('GET', '/records', { topic });
-    return records.map((record) => ({ key: null, value: null, headers: {}, ...record }));
+    return records.map((record) => ({ key: null, value: null, ...record }));
   }
 
   async drain(group, options) {
@@ -180,24 +182,18 @@ class Balsa {
   }
 
   async verdict(expectations) {
-    const { records_checked: recordsChecked, ...others } = await this.#control.call(
-      'POST',
-      '/verdict',
-      await this.#expectations(expectations),
-    );
-    return { ...others, recordsChecked };
+    return (await this.#verdict(expectations)).verdict;
   }
 
-  async check(given) {
-    // The expectations are sent twice, and may hold an iterator.
-    const expectations = await this.#expectations(given);
-    const verdict = await this.verdict(expectations);
+  async check(expectations) {
+    const { verdict, fields } = await this.#verdict(expectations);
     if (verdict.passed) return;
     for (const { kind, message } of verdict.findings) {
       if (kind === 'rule_never_hit') this.#reported.add(ruleOf(message));
     }
     await mkdir(dirname(this.#timeline), { recursive: true });
-    await writeFile(this.#timeline, await this.#control.call('POST', '/timeline', expectations));
+    // The verdict has waited already.
+    await writeFile(this.#timeline, await this.#control.call('POST', '/timeline', { ...fields, stallTimeoutMs: 0 }));
     const message = `${verdict.report.trimEnd()}\ntimeline: ${this.#timeline}${this.#summary()}`;
     const error = new AssertionError({ message });
     // They are not enumerable, since a test runner would print the findings a second time.
@@ -217,17 +213,24 @@ class Balsa {
     return this.#services.map((service) => service.summary()).join('');
   }
 
-  async #expectations({ processed, sent, uniqueKeys, allow, exactlyOnce, ...others } = {}) {
-    if (typeof processed === 'function') {
-      // This verdict only waits. Results that were read earlier would lack what is processed meanwhile.
-      const { group, stallTimeoutMs } = others;
-      await this.#control.call('POST', '/verdict', { processed: [], group, stallTimeoutMs });
-      processed = await processed();
-    }
+  /** Also returns the fields of the request. */
+  async #verdict({ processed, sent, uniqueKeys, allow, exactlyOnce, ...others } = {}) {
+    const isLive = typeof processed === 'function';
     // A consumed record has further fields, which the cluster would reject.
     const name = (each) => (each?.topic ? { topic: each.topic, partition: each.partition, offset: each.offset } : each);
-    const lists = { processed: listed(processed)?.map(name), sent: listed(sent), uniqueKeys: listed(uniqueKeys) };
-    return { ...others, ...lists, allow: listed(allow), exactlyOnce: exactlyOnce || undefined };
+    const read = async () => listed(isLive ? await processed() : processed)?.map(name);
+    const lists = { processed: await read(), sent: listed(sent), uniqueKeys: listed(uniqueKeys), allow: listed(allow) };
+    const fields = { ...others, ...lists, exactlyOnce: exactlyOnce || undefined };
+    let body = await this.#control.call('POST', '/verdict', fields);
+    for (let count = 1; isLive && count < MAX_VERDICTS; count++) {
+      // A verdict is out of date if the application has processed more meanwhile.
+      const latest = await read();
+      if (latest.length === fields.processed.length) break;
+      fields.processed = latest;
+      body = await this.#control.call('POST', '/verdict', fields);
+    }
+    const { records_checked: recordsChecked, ...rest } = body;
+    return { verdict: { ...rest, recordsChecked }, fields };
   }
 
   async #rule(path, fields, filters, during) {

@@ -15,13 +15,16 @@ Text = str | bytes
 Field = str | int | bool | None
 Processed = Iterable[Text | int | Mapping[str, str | int]]
 
+# Ends the repetition of a verdict for an application that never stops processing.
+_MAX_VERDICTS = 3
+
 
 class Record(NamedTuple):
     partition: int
     offset: int
     key: str | None
     value: str | None
-    headers: dict[str, str | None]
+    headers: dict[str, str]
 
 
 class Finding(NamedTuple):
@@ -93,7 +96,7 @@ class Rule:
         self.remove()
 
 
-def _listed(values: object) -> object:
+def _listed(values: Any) -> Any:
     return [values] if isinstance(values, (str, bytes, Mapping)) else values
 
 
@@ -161,7 +164,7 @@ class Balsa:
     def records(self, topic: str) -> list[Record]:
         """Returns the committed records."""
         records = self._control.call("GET", "/records", topic=topic)["records"]
-        return [Record._make(map({"headers": {}, **record}.get, Record._fields)) for record in records]
+        return [Record._make(map(record.get, Record._fields)) for record in records]
 
     def drain(self, group: str, topics: Iterable[str] | None = None, *, timeout_ms: int | None = None) -> None:
         """Waits until the group has committed all records."""
@@ -257,11 +260,7 @@ class Balsa:
 
     def verdict(self, **expectations: Any) -> Verdict:
         """Takes the arguments of check, and returns the findings instead of raising them."""
-        verdict = self._control.call("POST", "/verdict", **self._expectations(**expectations))
-        findings, allowed = _findings(verdict["findings"]), _findings(verdict["allowed"])
-        return Verdict(
-            verdict["passed"], verdict["records_checked"], verdict["report"], findings, allowed, verdict["repeats"]
-        )
+        return self._verdict(**expectations)[0]
 
     def check(
         self,
@@ -277,11 +276,11 @@ class Balsa:
     ) -> None:
         """Raises CheckFailed, and writes a timeline, if records were lost, duplicated, reordered or left waiting.
 
-        With processed or group, it first waits until the groups have caught up or have stalled.
+        With processed or group, it waits until the groups have caught up or have stalled.
 
         Args:
             processed: what the application has processed, once per time: keys, values, ids, or dicts with topic,
-                partition and offset. While the application runs, pass a function, which is called after that wait.
+                partition and offset. While the application runs, pass a function that returns them.
             group: the group that has processed them, if there are several.
             sent: the keys, values or ids that the application has reported as written.
             id: where a record has its id: a JSON pointer into the value, such as "/order/id", or "header:NAME".
@@ -291,7 +290,7 @@ class Balsa:
             stall_timeout_ms: the time without progress after which a group has stalled. The default is 30,000.
         """
         __tracebackhide__ = True
-        expectations = self._expectations(
+        verdict, fields = self._verdict(
             processed=processed,
             group=group,
             sent=sent,
@@ -301,11 +300,12 @@ class Balsa:
             allow=allow,
             stall_timeout_ms=stall_timeout_ms,
         )
-        verdict = self.verdict(**expectations)
         if not verdict.passed:
             self._reported.update(_rule_of(each.message) for each in verdict.findings if each.kind == "rule_never_hit")
             self._timeline.parent.mkdir(parents=True, exist_ok=True)
-            self._timeline.write_text(self._control.call("POST", "/timeline", **expectations), encoding="utf-8")
+            # The verdict has waited already.
+            page = self._control.call("POST", "/timeline", **{**fields, "stall_timeout_ms": 0})
+            self._timeline.write_text(page, encoding="utf-8")
             raise CheckFailed(verdict, self._timeline, self._summary())
 
     def check_rules(self) -> None:
@@ -330,16 +330,26 @@ class Balsa:
     def _summary(self) -> str:
         return "".join(service._summary() for service in self._services)
 
-    def _expectations(self, **given: Any) -> dict[str, Any]:
-        if callable(given.get("processed")):
-            # This verdict only waits. Results that were read earlier would lack what is processed meanwhile.
-            waiting = {name: given.get(name) for name in ("group", "stall_timeout_ms")}
-            self._control.call("POST", "/verdict", processed=[], **waiting)
-            given["processed"] = given["processed"]()
-        for name in {"processed", "sent", "unique_keys", "allow"} & given.keys():
-            # An iterator becomes a list, since check sends the expectations twice.
-            given[name] = list(given[name]) if isinstance(given[name], Iterator) else _listed(given[name])
-        return {name: value for name, value in given.items() if value is not False}
+    def _verdict(self, **given: Any) -> tuple[Verdict, dict[str, Any]]:
+        """Also returns the fields of the request."""
+        fields = {name: value for name, value in given.items() if value is not False}
+        read = fields.get("processed")
+        if callable(read):
+            fields["processed"] = read()
+        for name in "processed", "sent", "unique_keys", "allow":
+            if fields.get(name) is not None:
+                # An iterator becomes a list, since check sends the fields again.
+                fields[name] = list(_listed(fields[name]))
+        body = self._control.call("POST", "/verdict", **fields)
+        for _ in range(1, _MAX_VERDICTS):
+            # A verdict is out of date if the application has processed more meanwhile.
+            if not callable(read) or len(latest := list(read())) == len(fields["processed"]):
+                break
+            fields["processed"] = latest
+            body = self._control.call("POST", "/verdict", **fields)
+        findings, allowed = _findings(body["findings"]), _findings(body["allowed"])
+        verdict = Verdict(body["passed"], body["records_checked"], body["report"], findings, allowed, body["repeats"])
+        return verdict, fields
 
     def _rule(self, do: str, on: Operation, **fields: Field) -> Rule:
         return Rule(self._control, self._control.call("POST", "/rules", do=do, on=on, **fields), do=do, **fields)

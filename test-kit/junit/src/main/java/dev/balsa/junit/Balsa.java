@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Balsa implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    /** Ends the repetition of a verdict for an application that never stops processing. */
+    private static final int MAX_VERDICTS = 3;
+
+    private record Evaluation(Json request, Verdict verdict) {}
 
     private final Control control;
     private final @Nullable ClusterProcess process;
@@ -328,7 +332,7 @@ public final class Balsa implements AutoCloseable {
 
     /** Returns the verdict, given what the test knows about its application. */
     public Verdict verdict(Expectations expectations) {
-        return verdict(fieldsOf(expectations));
+        return evaluate(expectations).verdict();
     }
 
     /**
@@ -348,13 +352,15 @@ public final class Balsa implements AutoCloseable {
      *     property {@code balsa.reports} or the environment variable {@code BALSA_REPORTS} names.
      */
     public void check(Expectations expectations) {
-        Json fields = fieldsOf(expectations);
-        Verdict verdict = verdict(fields);
+        Evaluation evaluation = evaluate(expectations);
+        Verdict verdict = evaluation.verdict();
         if (verdict.passed()) {
             return;
         }
         lastReportedRule = lastRule.get();
         String report = verdict.report().stripTrailing();
+        // The verdict has waited already.
+        Json fields = evaluation.request().with(Control.STALL_TIMEOUT_FIELD, 0);
         Path timeline;
         try {
             timeline = Reports.write(reportDirectory, test, control.send("POST", "/timeline", fields));
@@ -420,12 +426,19 @@ public final class Balsa implements AutoCloseable {
         }
     }
 
-    private Json fieldsOf(Expectations expectations) {
-        return expectations.fields(this::verdict);
-    }
-
-    private Verdict verdict(Json fields) {
-        return Verdict.of(control.post("/verdict", fields));
+    private Evaluation evaluate(Expectations expectations) {
+        Json request = expectations.fields();
+        Json response = control.post("/verdict", request);
+        for (int count = 1; count < MAX_VERDICTS; count++) {
+            // A verdict is out of date if the application has processed more meanwhile.
+            Json latest = expectations.fields();
+            if (latest.fields().equals(request.fields())) {
+                break;
+            }
+            request = latest;
+            response = control.post("/verdict", request);
+        }
+        return new Evaluation(request, Verdict.of(response));
     }
 
     private Json inject(String fault, Json fields) {

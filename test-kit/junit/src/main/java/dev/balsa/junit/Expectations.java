@@ -3,12 +3,11 @@ package dev.balsa.junit;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a test knows about its application, for the verdict to compare with the logs. With processed records or a group, the verdict first waits until the groups have caught up or have stalled. Immutable.
+ * What a test knows about its application, for the verdict to compare with the logs. With processed records or a group, the verdict waits until the groups have caught up or have stalled. Immutable.
  *
  * <pre>{@code
  * balsa.check(expectations().processed(billing::processed));
@@ -42,9 +41,9 @@ public final class Expectations {
         return withProcessed(List.copyOf(keysOrValues));
     }
 
-    /** Reads that list after the groups have caught up. Use this form while the application runs. */
+    /** Reads that list, and again if it grows during the verdict. Use this form while the application runs. */
     public Expectations processed(Supplier<? extends Collection<String>> results) {
-        return new Expectations(fields.with("processed", List.of()), results);
+        return new Expectations(fields, results);
     }
 
     /** Replaces {@link #processed} for records that are not text. */
@@ -95,13 +94,9 @@ public final class Expectations {
         return with(Control.STALL_TIMEOUT_FIELD, timeout.toMillis());
     }
 
-    /** @param catchUp requests a verdict, only to wait for the groups before the results are read */
-    Json fields(Consumer<Json> catchUp) {
-        if (results == null) {
-            return fields;
-        }
-        catchUp.accept(fields);
-        return fields.with("processed", List.copyOf(results.get()));
+    /** Reads the application's results anew on each call. */
+    Json fields() {
+        return results == null ? fields : fields.with("processed", List.copyOf(results.get()));
     }
 
     private Expectations withProcessed(List<?> processed) {

@@ -72,9 +72,9 @@ final class Json {
         return elements.stream().map(elementType::cast).toList();
     }
 
-    /** Returns an object whose values are all text. It is empty if the field is absent. */
+    /** Returns an object whose values are all text. */
     Map<String, String> texts(String name) {
-        Json object = fields.containsKey(name) ? get(name, Json.class) : EMPTY;
+        Json object = get(name, Json.class);
         return object.fields.keySet().stream().collect(Collectors.toUnmodifiableMap(key -> key, object::text));
     }
 

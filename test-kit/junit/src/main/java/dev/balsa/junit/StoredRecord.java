@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the offset
  * @param key the key as UTF-8 text, or null
  * @param value the value as UTF-8 text, or null
- * @param headers the headers that have a value, as UTF-8 text
+ * @param headers the headers, as UTF-8 text
  */
 public record StoredRecord(
         int partition,

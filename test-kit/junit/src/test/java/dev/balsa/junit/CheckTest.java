@@ -67,18 +67,14 @@ class CheckTest {
             assertEquals("lost: o-1\nTimeline: " + reports.resolve(file).toUri(), failure.getMessage());
             assertEquals("<html>", Files.readString(reports.resolve(file)));
         }
-        assertEquals("{\"processed\":[]}", requests.get("POST /timeline"));
+        assertEquals("{\"processed\":[],\"stall_timeout_ms\":0}", requests.get("POST /timeline"));
     }
 
     @Test
-    void resultsAreReadAfterTheGroupsHaveCaughtUp() {
-        var expectations = Expectations.expectations()
-                .processed(() -> List.of(requests.getOrDefault("POST /verdict", "early")))
-                .group("g");
-        assertThrows(AssertionError.class, () -> balsa.check(expectations));
-        assertEquals(
-                List.of("{\"processed\":[],\"group\":\"g\"}"),
-                Json.parse(requests.getOrDefault("POST /timeline", "{}")).list("processed", String.class));
+    void verdictIsRepeatedIfMoreWasProcessedMeanwhile() {
+        balsa.verdict(Expectations.expectations()
+                .processed(() -> requests.containsKey("POST /verdict") ? List.of("late") : List.of()));
+        assertEquals("{\"processed\":[\"late\"]}", requests.get("POST /verdict"));
     }
 
     @Test
