@@ -15,7 +15,7 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
@@ -91,7 +91,7 @@ part_client-networks() {
 
 part_tutorials() {
   require_test_kit
-  require_debian kcat:kcat curl:curl jq:jq
+  require_debian kcat:kcat curl:curl jq:jq sqlite3:sqlite3
   system-tests/tutorials/run
   system-tests/tutorials/run docs/guides/{topics,compaction,queues}.md
 }
@@ -142,7 +142,7 @@ part_kafka-applications() {
 
 part_test-kit() {
   require_test_kit
-  require_debian "$python_packages/mypy:python3-mypy"
+  require_debian "$python_packages/mypy:python3-mypy" ps:procps sqlite3:sqlite3
   system-tests/test-kit/check --runs 20 "$1"
 }
 

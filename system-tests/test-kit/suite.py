@@ -1,4 +1,4 @@
-"""Runs the tutorial and the wrapper's tests with one runner: suite.py pytest|node RUNS"""
+"""Runs the tutorial and the wrapper's tests with one runner: suite.py pytest|node|spring RUNS"""
 
 import json
 import os
@@ -165,6 +165,21 @@ class Suite:
             name = "balsa test passes the fix" if is_fixed else "balsa test fails the bug"
             self.expect(name, "" if is_right else f"exit code {ended.returncode}\n{ended.stdout}{ended.stderr}")
 
+    def spring(self):
+        """Only a crash between the credit and the commit exposes the wallet's bug."""
+        faults = ["kill-coordinator", "crash-before-commit", "crash-after-commit"]
+        command = [TUTORIAL / "spring/run", "-o", "json", "--seed", "1", "--faults", ",".join(faults)]
+        for is_fixed in False, True:
+            ended = self.run([*command, "--report", self.work / "reports"], 900, FIXED=str(int(is_fixed)))
+            runs = json.loads(ended.stdout or "{}").get("runs", [])
+            found = {run["fault"]: (run["result"].lower(), [each["kind"] for each in run["findings"]]) for run in runs}
+            expected = dict.fromkeys(["none", *faults], ("survived", []))
+            if not is_fixed:
+                expected["crash-before-commit"] = ("failed", ["processed_twice"])
+            is_right = ended.returncode == (0 if is_fixed else 1) and found == expected
+            name = "the fix survives" if is_fixed else "a crash exposes the bug"
+            self.expect(name, "" if is_right else f"exit code {ended.returncode}\n{ended.stdout}{ended.stderr}")
+
 
 def is_exposed(failure, kind, client):
     kinds = set(re.findall(rf"\b({'|'.join(KINDS)}): ", failure))
@@ -201,11 +216,14 @@ def descendants(pid):
 def main(runner, runs):
     with tempfile.TemporaryDirectory() as work:
         suite = Suite(runner, int(runs), Path(work))
-        suite.tutorial()
-        suite.wrapper()
-        suite.types()
-        suite.leftovers(has_processes=False)
-        suite.leftovers(has_processes=True)
+        if runner == "spring":
+            suite.spring()
+        else:
+            suite.tutorial()
+            suite.wrapper()
+            suite.types()
+            suite.leftovers(has_processes=False)
+            suite.leftovers(has_processes=True)
         if runner == "pytest":
             suite.campaign()
     if suite.problems:

@@ -9,7 +9,7 @@
 - A block directly after the line `<!-- not run -->` is left out.
 
 `balsa up` gets other ports, and the default ports in the page change with them. `python3` is Debian's, and finds the
-Python client. `examples` is that of the checkout. Set BALSA_HOME to test another distribution than the checkout's.
+Python client and the pytest plugin. `examples` is that of the checkout. Set BALSA_HOME to test another distribution than the checkout's.
 """
 import os
 import re
@@ -106,7 +106,8 @@ def followed(page, port, up_options="", afterwards=""):
         inherited = {name: value for name, value in os.environ.items() if name not in ("BALSA_PROFILE", "BALSA_BOOTSTRAP")}
         options = {"cwd": work, "stdin": subprocess.DEVNULL, "env": inherited | {
             "PATH": f"{base}/bin:{os.environ['PATH']}", "BALSA_STATE": f"{base}/state",
-            "PYTHONPATH": str(ROOT / "client/python"), "PYTHONDONTWRITEBYTECODE": "1",
+            "PYTHONPATH": f"{ROOT}/client/python:{ROOT}/test-kit/python", "PYTEST_PLUGINS": "pytest_balsa.plugin",
+            "PYTHONDONTWRITEBYTECODE": "1",
             "no_proxy": f"127.0.0.1,localhost,{os.environ.get('no_proxy', '')}"}}
         outputs = [base / f"{number}.out" for number in range(len(found))]
         script = "".join(f"printf '$ %s' {shlex.quote(step.commands)}\n{{\n{step.commands}}} >{output}\ntail -n 50 {output}\n"
