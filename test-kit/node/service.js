@@ -70,6 +70,7 @@ export class Service {
       BALSA_BOOTSTRAP: this.#balsa.grpc,
       BALSA_PROCESSED: join(this.#directory, 'processed'),
       BALSA_SENT: join(this.#directory, 'sent'),
+      BALSA_INSTANCE: '1',
       ...this.#options.env,
     };
     const args = ['-c', SUPERVISOR, 'balsa-service', this.#directory, ...this.#command];

@@ -67,6 +67,7 @@ class Service:
             "BALSA_BOOTSTRAP": balsa.grpc,
             "BALSA_PROCESSED": str(self._directory / "processed"),
             "BALSA_SENT": str(self._directory / "sent"),
+            "BALSA_INSTANCE": "1",
             **env,
         }
         # None unless the test believes that the service runs.

@@ -64,6 +64,7 @@ public final class Service {
         environment.put("BALSA_BOOTSTRAP", grpc);
         environment.put("BALSA_PROCESSED", files.resolve(PROCESSED).toString());
         environment.put("BALSA_SENT", files.resolve(SENT).toString());
+        environment.put("BALSA_INSTANCE", "1");
     }
 
     /** Names the service's consumer group. A kill then ends its session, so that no successor has to wait for that. */
