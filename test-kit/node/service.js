@@ -9,8 +9,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { endWithRunner } from './control.js';
 
-// Runs a command in a process group of its own, prints the group's id, and exits with the command's code once no process
-// has the output open. If standard input closes first, the test has died. The other two wrappers have the same script.
+// Runs a command in a process group of its own, prints the group's id, and exits with the command's code once no
+// process has the output open. If standard input closes first, the test has died. Each wrapper has this script.
 const SUPERVISOR = `
 directory=$1; shift
 set -m -o pipefail

@@ -14,8 +14,8 @@ from ._control import ControlError
 if TYPE_CHECKING:
     from ._balsa import Balsa, Rule
 
-# Runs a command in a process group of its own, prints the group's id, and exits with the command's code once no process
-# has the output open. If standard input closes first, the test has died. The other two wrappers have the same script.
+# Runs a command in a process group of its own, prints the group's id, and exits with the command's code once no
+# process has the output open. If standard input closes first, the test has died. Each wrapper has this script.
 _SUPERVISOR = """
 directory=$1; shift
 set -m -o pipefail
@@ -123,7 +123,7 @@ class Service:
         return self._exit_code(timeout_ms, " of SIGTERM")
 
     def wait(self, *, timeout_ms: int = 60_000) -> int:
-        """Returns the code of an exit that the test expects. Kills the service and fails if it does not exit in time."""
+        """Returns the code of an exit that the test expects. After the timeout, kills the service and fails."""
         __tracebackhide__ = True
         return self._exit_code(timeout_ms, "")
 

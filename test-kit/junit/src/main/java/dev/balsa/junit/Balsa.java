@@ -95,7 +95,7 @@ public final class Balsa implements AutoCloseable {
     }
 
     /**
-     * Returns a program under test, which has not started yet. It gets the same environment as under {@code balsa test}.
+     * Returns a program under test, which has not started yet. It gets the environment of {@code balsa test}.
      *
      * @param command the program and its arguments, in which {@code {kafka}} and {@code {grpc}} stand for the addresses
      */

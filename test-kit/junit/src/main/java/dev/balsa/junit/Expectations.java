@@ -7,7 +7,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a test knows about its application, for the verdict to compare with the logs. With processed records or a group, the verdict waits until the groups have caught up or have stalled. Immutable.
+ * What a test knows about its application, for the verdict to compare with the logs. With processed records or a
+ * group, the verdict waits until the groups have caught up or have stalled. Immutable.
  *
  * <pre>{@code
  * balsa.check(expectations().processed(billing::processed));
@@ -36,12 +37,12 @@ public final class Expectations {
         return new Expectations(Json.EMPTY, null);
     }
 
-    /** Lists the whole key or value, or the {@link #id}, of each record that the application has processed, once per time. */
+    /** Lists the key, value or {@link #id} of each record that the application has processed, once per time. */
     public Expectations processed(Collection<String> keysOrValues) {
         return withProcessed(List.copyOf(keysOrValues));
     }
 
-    /** Reads that list, and again if it grows during the verdict. Use this form while the application runs. */
+    /** Reads that list, and again if it grows during the verdict. Use this while the application runs. */
     public Expectations processed(Supplier<? extends Collection<String>> results) {
         return new Expectations(fields, results);
     }
