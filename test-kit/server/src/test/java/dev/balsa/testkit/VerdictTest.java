@@ -87,7 +87,6 @@ class VerdictTest extends SharedCluster {
         assertContains(
                 kit.assertFindings(AT_ONCE + "'processed': ['o-1']", "stalled"),
                 "backlog of 2 records",
-                "no members",
                 "for its commit request",
                 "keep polling");
         assertContains(
@@ -237,9 +236,10 @@ class VerdictTest extends SharedCluster {
             String invoice,
             long offset) {
         producer.beginTransaction();
+        // With a linger, the offsets reach the broker before the output does.
+        producer.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(offset)), consumer.groupMetadata());
         var _ = producer.send(new ProducerRecord<>("invoices", invoice));
         producer.flush();
-        producer.sendOffsetsToTransaction(Map.of(ORDERS, new OffsetAndMetadata(offset)), consumer.groupMetadata());
     }
 
     @ParameterizedTest

@@ -61,7 +61,7 @@ final class AbortedOutputChecker {
                             > attempt.event();
             if (!isWritten
                     && next > attempt.event()
-                    && evidence.consumption().hasCommitAfter("", next)
+                    && evidence.consumption().hasCommitAfter("", attempt.event())
                     && !evidence.consumption().hasReplayAfter(attempt.event())) {
                 report(send, next);
             }

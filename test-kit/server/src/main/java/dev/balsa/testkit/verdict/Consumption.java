@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -175,14 +176,15 @@ final class Consumption {
         return pendingOffsets.containsKey(transactionalId);
     }
 
-    /** Returns the offsets that were added to the transaction of a write after that write. */
+    /** Returns the offsets in the transaction of a write. They may reach the broker before that write does. */
     List<PendingOffset> offsetsWith(Attempt attempt) {
-        Integer end = transactionEnds
-                .getOrDefault(attempt.transactionalId(), Collections.emptyNavigableSet())
-                .higher(attempt.event());
+        NavigableSet<Integer> ends =
+                transactionEnds.getOrDefault(attempt.transactionalId(), Collections.emptyNavigableSet());
+        int start = Objects.requireNonNullElse(ends.lower(attempt.event()), -1);
+        Integer end = ends.higher(attempt.event());
         return pendingOffsets.getOrDefault(attempt.transactionalId(), List.of()).stream()
                 .filter(offset -> end != null
-                        && offset.commit().event() > attempt.event()
+                        && offset.commit().event() > start
                         && offset.commit().event() < end)
                 .toList();
     }

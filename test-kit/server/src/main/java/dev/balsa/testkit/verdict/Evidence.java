@@ -344,7 +344,8 @@ public final class Evidence {
                 int event = add(
                         Event.Kind.COORDINATED,
                         client,
-                        "commits offset " + effect.endOffset() + " of " + name(effect) + " for group " + group);
+                        "commits offset " + effect.endOffset() + " of " + name(effect) + " for group " + group
+                                + (request.transactionalId().isEmpty() ? "" : ", in a transaction"));
                 consumption.onCommitted(
                         request, new Consumption.Commit(event, client, effect.endOffset(), rule), effect);
             } else if (request.operation() == Operation.ACKNOWLEDGE && admit(1)) {
