@@ -15,7 +15,7 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients kafka-ecosystem kafka-applications test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
@@ -127,6 +127,10 @@ part_kafka-clients() {
   require_node
   require_debian kcat:kcat
   system-tests/kafka-clients/check
+}
+
+part_client-behavior() {
+  system-tests/client-behavior/check
 }
 
 part_kafka-ecosystem() {
