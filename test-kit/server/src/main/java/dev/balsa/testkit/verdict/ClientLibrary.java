@@ -60,6 +60,10 @@ enum ClientLibrary {
         };
     }
 
+    String resumeAtCommit() {
+        return this == PLATFORMATIC ? startAtEarliest() : "resume at the committed offset, and do not seek past it";
+    }
+
     String readCommitted() {
         return switch (this) {
             case KAFKAJS -> "create the consumer with readUncommitted: false";

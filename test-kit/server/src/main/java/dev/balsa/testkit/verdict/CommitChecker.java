@@ -188,7 +188,7 @@ final class CommitChecker {
         }
         return consumption.wasFetched(Topics.target(log.name(), record.partition()), record.offset())
                 ? library(log, record).commitAfterProcessing()
-                : "no client has fetched this record; resume at the committed offset, and do not seek past it";
+                : "no client has fetched this record; " + library(log, record).resumeAtCommit();
     }
 
     private void reportFinished(TopicLog log, Stored record, Optional<Commit> accept) {
