@@ -9,9 +9,15 @@ package dev.balsa.log;
  *     to half of the process's limit
  * @param indexCacheBytes memory per pool for the indexes of closed segments
  * @param indexFlushBytes growth of the active segment after which its index file is rewritten; bounds the recovery scan
+ * @param bufferBytes direct memory per pool for the buffers of fetches; the journal's write buffer is a quarter of it
  */
 public record SegmentSettings(
-        long segmentBytes, int indexIntervalBytes, int maxOpenFiles, int indexCacheBytes, long indexFlushBytes) {
+        long segmentBytes,
+        int indexIntervalBytes,
+        int maxOpenFiles,
+        int indexCacheBytes,
+        long indexFlushBytes,
+        int bufferBytes) {
     public static final SegmentSettings DEFAULT = new SegmentSettings(128L << 20, 16 << 10);
 
     public SegmentSettings {
@@ -19,9 +25,11 @@ public record SegmentSettings(
                 || indexIntervalBytes < 1
                 || maxOpenFiles < 1
                 || indexCacheBytes < 0
-                || indexFlushBytes < 1) {
-            throw new IllegalArgumentException("segment settings out of range: " + segmentBytes + ", "
-                    + indexIntervalBytes + ", " + maxOpenFiles + ", " + indexCacheBytes + ", " + indexFlushBytes);
+                || indexFlushBytes < 1
+                || bufferBytes < 1 << 20) {
+            throw new IllegalArgumentException(
+                    "segment settings out of range: " + segmentBytes + ", " + indexIntervalBytes + ", " + maxOpenFiles
+                            + ", " + indexCacheBytes + ", " + indexFlushBytes + ", " + bufferBytes);
         }
     }
 
@@ -30,7 +38,13 @@ public record SegmentSettings(
      * partitions than open files, a third of the appends must reopen their file.
      */
     public SegmentSettings(long segmentBytes, int indexIntervalBytes) {
-        this(segmentBytes, indexIntervalBytes, 2_048, 16 << 20, 8 << 20);
+        this(segmentBytes, indexIntervalBytes, 2_048, 16 << 20, 8 << 20, 16 << 20);
+    }
+
+    /** Returns these settings with other sizes of the index cache and the buffers. */
+    public SegmentSettings withMemory(int cacheBytes, int directBytes) {
+        return new SegmentSettings(
+                segmentBytes, indexIntervalBytes, maxOpenFiles, cacheBytes, indexFlushBytes, directBytes);
     }
 
     /** Divides the open-file and cache limits equally among the pools. */
@@ -40,6 +54,7 @@ public record SegmentSettings(
                 indexIntervalBytes,
                 Math.max(1, maxOpenFiles / pools),
                 indexCacheBytes / pools,
-                indexFlushBytes);
+                indexFlushBytes,
+                bufferBytes);
     }
 }

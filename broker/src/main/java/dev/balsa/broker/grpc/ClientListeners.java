@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
@@ -13,7 +14,6 @@ import dev.balsa.broker.security.ListenerSecurity;
 import dev.balsa.broker.security.ListenerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
-import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
@@ -37,11 +37,13 @@ import java.util.concurrent.TimeUnit;
 
 /** Configures the Netty server for clients, with a limit on every resource that a client can use. */
 public final class ClientListeners {
-    /** The maximum batch size plus the request envelope. */
-    private static final int MAX_INBOUND_BYTES = RecordBatch.MAX_BYTES + (64 << 10);
+    /** What a request may have beside its largest batch. */
+    private static final int ENVELOPE_BYTES = 64 << 10;
 
     private static final int MAX_METADATA_BYTES = 8 << 10;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
+    /** A connection that only fills its window must stay below what gets it evicted. */
+    private static final int MIN_WINDOWS = 16;
 
     /**
      * Netty's default of 64 KiB splits a response into many small writes. A higher mark costs no memory, since
@@ -84,12 +86,13 @@ public final class ClientListeners {
             listener.pipeline().addLast(limiter);
             return listener;
         };
+        SocketMemory sockets = budget.sockets();
         NettyServerBuilder builder = ListenerTransport.builder(
                         address,
                         tls,
                         limited,
                         () -> security.wrongPorts().handler(WrongPortLog.Listener.GRPC, tls != null),
-                        MAX_FRAMES_PER_READ)
+                        sockets.bufferBytes() > 0 ? 1 : MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)
@@ -102,8 +105,8 @@ public final class ClientListeners {
                 // Method lookup runs on the event loop; the call executor then picks the thread for the handler.
                 .directExecutor()
                 .callExecutor(new HotCallsOnEventLoop(executor))
-                .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-                .maxInboundMessageSize(MAX_INBOUND_BYTES)
+                .flowControlWindow(Math.min(FLOW_CONTROL_WINDOW_BYTES, sockets.inboundBytes() / MIN_WINDOWS))
+                .maxInboundMessageSize(sockets.maxMessageBytes() + ENVELOPE_BYTES)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(maxCallsPerConnection)
                 .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
@@ -111,6 +114,10 @@ public final class ClientListeners {
                 .permitKeepAliveTime(MIN_CLIENT_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
+        if (sockets.bufferBytes() > 0) {
+            builder.withChildOption(ChannelOption.SO_RCVBUF, sockets.bufferBytes())
+                    .withChildOption(ChannelOption.SO_SNDBUF, sockets.bufferBytes());
+        }
         return config.keepalive().watch(builder);
     }
 

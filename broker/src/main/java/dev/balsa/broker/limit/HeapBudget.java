@@ -13,13 +13,16 @@ public final class HeapBudget {
     /** The heap that a broker without partitions or clients uses. */
     private static final long BASE_BYTES = 24L << 20;
     /** A few threads can each hold a copy of a large batch, which a sixth of a small heap has no room for. */
-    private static final long MIN_SPARE_BYTES = 96L << 20;
+    private static final long COPIES_BYTES = 72L << 20;
+
+    /** The smallest heap for which buffers and requests have their full size. */
+    private static final long FULL_SIZE_HEAP_BYTES = 256L << 20;
 
     /** A batch has copies in its request, in the log and in responses, and several batches are in flight. */
     public static final int HEAP_PER_BATCH = 16;
 
+    private final long heapBytes;
     private final long totalBytes;
-    private final long maxBatchBytes;
     private final Map<HeapUse, HeapAccount> accounts = new EnumMap<>(HeapUse.class);
     private final AtomicLong unclaimedBytes = new AtomicLong();
 
@@ -29,14 +32,14 @@ public final class HeapBudget {
 
     /** @param configuredMaxBytes replaces the maximums of rows, which leaves the total as it is */
     public HeapBudget(long heapBytes, Map<HeapUse, Long> configuredMaxBytes) {
+        this.heapBytes = heapBytes;
         // The last sixth is for the garbage collector, and for what a thread holds during one task.
-        long spareBytes = Math.max(BASE_BYTES + (heapBytes - BASE_BYTES) / 6, MIN_SPARE_BYTES);
-        totalBytes = Math.max(heapBytes - spareBytes, heapBytes / 8 * 5);
-        maxBatchBytes = heapBytes / HEAP_PER_BATCH;
+        long spareBytes = BASE_BYTES + Math.max((heapBytes - BASE_BYTES) / 6, fit(COPIES_BYTES));
+        totalBytes = Math.max(heapBytes - spareBytes, heapBytes / 4);
         unclaimedBytes.set(totalBytes);
         for (HeapUse use : HeapUse.values()) {
             long maxBytes = configuredMaxBytes.getOrDefault(
-                    use, Math.max(heapBytes / use.maxDivisor, (long) use.lowestMaxMib << 20));
+                    use, Math.max(heapBytes / use.maxDivisor, fit((long) use.lowestMaxMib << 20)));
             long guaranteedBytes = Math.min(maxBytes, heapBytes / use.guaranteedDivisor);
             unclaimedBytes.addAndGet(-guaranteedBytes);
             accounts.put(
@@ -53,7 +56,12 @@ public final class HeapBudget {
 
     /** The largest batch that the rows have room for. */
     public long maxBatchBytes() {
-        return maxBatchBytes;
+        return heapBytes / HEAP_PER_BATCH;
+    }
+
+    /** Returns the size of a buffer or a request on this heap. Below 256 MiB of heap, it shrinks in proportion. */
+    public long fit(long fullBytes) {
+        return fullBytes * Math.min(heapBytes, FULL_SIZE_HEAP_BYTES) / FULL_SIZE_HEAP_BYTES;
     }
 
     public LimitUsage usage() {

@@ -12,7 +12,7 @@ public enum Limit {
     CONNECTIONS(
             Unit.COUNT,
             Effect.REJECTION,
-            "close unused clients, or raise max.connections, the open file limit of the process and the heap"),
+            "close unused clients, or raise max.connections, the open file limit of the process and its memory"),
     HTTP_CALLS(Unit.COUNT, Effect.REJECTION, "send fewer calls at once, or raise the heap and the open file limit"),
     HTTP_WAITING_CALLS(
             Unit.COUNT,

@@ -11,10 +11,13 @@ import dev.balsa.common.record.RecordBatch;
  * @param brokerId the broker whose memory imposes the limit; -1 for the one that responds, and for other causes
  */
 public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
-    /** Every broker has the memory for batches of this size. */
-    public static final int MIN_BROKER_BYTES = 8 << 20;
+    /** A batch above this size counts as large. */
+    public static final int MAX_REGULAR_BYTES = 8 << 20;
 
     public static final BatchLimit HIGHEST = new BatchLimit(RecordBatch.MAX_BYTES, Cause.FORMAT, -1);
+
+    /** Every broker takes the batches that a topic allows by default. */
+    private static final int MIN_BROKER_BYTES = 1 << 20;
 
     private static final int BATCHES_PER_DIRECT_MEMORY = 4;
 

@@ -57,7 +57,8 @@ final class BackupAssembly {
 
     /** Returns what builds the replicas of a restore before they start. */
     ReplicaInitializer attach(LifecycleDependencies lifecycle) {
-        var queue = new RestoreQueue(lifecycle, metadata::image, context.objects());
+        var queue = new RestoreQueue(
+                lifecycle, metadata::image, context.objects(), context.heap().fit(RestoreQueue.MAX_BUFFERED_BYTES));
         restoring = queue::progress;
         return queue;
     }
@@ -68,7 +69,8 @@ final class BackupAssembly {
         ControlPlane control = core.control();
         ControlThread thread = context.threads()::scheduleUnlessStopped;
         var captures = new PartitionCaptures(
-                machines.replicas, context.objects(), context.storage().logs().scheduler(), thread::schedule);
+                machines.replicas, context.objects(), context.storage().logs().scheduler(), thread::schedule, (int)
+                        context.heap().fit(PartitionCaptures.CHUNK_BYTES));
         var sources = new BackupParticipant.Sources(
                 machines.replicas, captures, machines.coordinators, machines.transactions);
         BackupParticipant participant = context.resources()

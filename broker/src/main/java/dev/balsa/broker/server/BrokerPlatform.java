@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.limit.HeapUse;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.replication.store.StateStore;
@@ -45,7 +46,7 @@ public interface BrokerPlatform {
     LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException;
 
     /** Opens the store for derived state. */
-    StateStore state(FileIo files, Path directory) throws IOException;
+    StateStore state(FileIo files, Path directory, HeapBudget heap) throws IOException;
 
     /**
      * @param settings the platform may override the number of event loops

@@ -46,6 +46,7 @@ public final class BrokerServer {
         BrokerLogging.configure(System.getenv());
         BrokerSettings settings = BrokerSettings.of(config);
         settings.warnings().forEach(LOG::warn);
+        IdleHeap.watch();
         CountDownLatch ended = new CountDownLatch(1);
         AtomicInteger status = new AtomicInteger(STOPPED);
         BrokerDependencies dependencies = BrokerDependencies.system();

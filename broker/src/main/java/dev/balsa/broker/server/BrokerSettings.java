@@ -69,6 +69,8 @@ public final class BrokerSettings {
     private static final int MAX_PARTITIONS_PER_TOPIC = 10_000;
     private static final int MAX_PARTITIONS = 100_000;
     private static final long MIN_STATE_BYTES = 48L << 20;
+
+    private static final int MIN_BUFFER_BYTES = 2 << 20;
     // The disk space of a row in the state database and in its snapshot file.
     private static final int BYTES_PER_PRODUCER = 256;
     private static final int BYTES_PER_TRANSACTIONAL_ID = 256;
@@ -485,13 +487,24 @@ public final class BrokerSettings {
         return host.withCacheBytes(Math.min(host.cacheBytes(), cache.maxBytes() / host.loops()));
     }
 
-    LogStoreSettings store() {
+    LogStoreSettings store(HeapBudget heap) {
+        SegmentSettings full = SegmentSettings.DEFAULT;
+        // These have no row in the heap budget, so they shrink faster than the heap.
+        return store(full.withMemory((int) heap.fit(heap.fit(full.indexCacheBytes())), (int)
+                Math.max(MIN_BUFFER_BYTES, heap.fit(heap.fit(full.bufferBytes())))));
+    }
+
+    private LogStoreSettings store() {
+        return store(SegmentSettings.DEFAULT);
+    }
+
+    private LogStoreSettings store(SegmentSettings segments) {
         return new LogStoreSettings(
                         config.get(BrokerKeys.JOURNAL_FILE_BYTES),
                         config.get(BrokerKeys.JOURNAL_FILES),
                         // Ignores the local segment.bytes: all replicas must roll at the same size until a committed
                         // entry changes it.
-                        SegmentSettings.DEFAULT)
+                        segments)
                 .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE))
                 .withCopyMinLagBytes(config.get(BrokerKeys.REPLICA_COPY_MIN_LAG_BYTES));
     }

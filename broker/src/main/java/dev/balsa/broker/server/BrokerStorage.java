@@ -74,14 +74,14 @@ record BrokerStorage(
         HeapBudget heap = settings.heap(
                 dependencies.platform().heapBytes(), dependencies.platform().heapMaximums());
         // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
-        FutureTask<StateStore> opening =
-                new FutureTask<>(() -> dependencies.platform().state(dependencies.files(), path.resolve("state")));
+        FutureTask<StateStore> opening = new FutureTask<>(
+                () -> dependencies.platform().state(dependencies.files(), path.resolve("state"), heap));
         dependencies.platform().runDetached("balsa-open-state", opening);
         LogDirectories logs;
         try {
             logs = opened.add(
                     "log store",
-                    dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store()));
+                    dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store(heap)));
         } catch (IOException | RuntimeException e) {
             awaitAndClose(opening);
             throw e;

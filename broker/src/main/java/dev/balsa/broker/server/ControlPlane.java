@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.api.routing.ControllerPeers;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
@@ -36,6 +37,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -243,17 +245,18 @@ final class ControlPlane {
             throws IOException {
         long maxOpenFiles = context.dependencies().files().maxOpenFiles();
         BrokerSettings settings = context.settings();
-        var budget = new ConnectionBudget(
-                () -> settings.maxConnections(
-                        maxOpenFiles, metadata.image().brokers().size()),
-                context.heap().account(HeapUse.CONNECTIONS));
-        if (budget.max() < settings.config().get(BrokerKeys.MAX_CONNECTIONS)) {
+        IntSupplier max = () ->
+                settings.maxConnections(maxOpenFiles, metadata.image().brokers().size());
+        if (max.getAsInt() < settings.config().get(BrokerKeys.MAX_CONNECTIONS)) {
             LOG.warn(
                     "Accepting only {} client connections, because this process may open only {} files; raise that limit (ulimit -n, LimitNOFILE) or lower max.connections",
-                    budget.max(),
+                    max.getAsInt(),
                     maxOpenFiles);
         }
-        return budget;
+        return new ConnectionBudget(
+                max,
+                context.heap().account(HeapUse.CONNECTIONS),
+                SocketMemory.forDirectMemory(context.dependencies().platform().directMemoryBytes()));
     }
 
     /**

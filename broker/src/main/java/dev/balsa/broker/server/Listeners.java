@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.frontend.BrokerApi;
@@ -50,7 +49,8 @@ final class Listeners {
             throws IOException {
         this.context = context;
         settings = context.settings();
-        connections = new ClientConnections(context.clock(), layer.memory(), ClientMemory.DEFAULT_BYTES);
+        connections = new ClientConnections(
+                context.clock(), layer.memory(), control.connections.sockets().inboundBytes());
         readiness.publish(false);
         List<ListenerConfig> grpc = settings.listeners(ListenerProtocol.GRPC);
         var addresses = new BrokerAddresses(

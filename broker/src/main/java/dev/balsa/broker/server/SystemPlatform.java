@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.replication.store.StateStore;
@@ -60,8 +61,8 @@ class SystemPlatform implements BrokerPlatform {
     }
 
     @Override
-    public StateStore state(FileIo files, Path directory) throws IOException {
-        return RocksStateStore.open(files, directory);
+    public StateStore state(FileIo files, Path directory, HeapBudget heap) throws IOException {
+        return RocksStateStore.open(files, directory, heap.fit(RocksStateStore.MEMORY_BYTES));
     }
 
     /**

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
@@ -369,6 +370,17 @@ class RecordPathTest {
         append(encoded(batch(CompressionType.GZIP, 490, NOW_MS, NOW_MS)));
         assertRejected(
                 "INVALID_RECORD", "max.decompressed.message.bytes", encoded(batch(CompressionType.GZIP, 500, NOW_MS)));
+    }
+
+    @Test
+    void smallBrokerLimitsTheDecompressedSizeOfABatch() {
+        world.policy = Copy.of(Batches.POLICY)
+                .with(ProducePolicy::replicaLimit, BatchLimit.ofMemory(1, 1 << 20))
+                .build();
+        for (CompressionType codec : List.of(CompressionType.ZSTD, CompressionType.SNAPPY)) {
+            append(encoded(batch(codec, 500_000, NOW_MS, NOW_MS)));
+            assertRejected("RECORD_TOO_LARGE", "decompresses", encoded(batch(codec, 500_000, NOW_MS, NOW_MS, NOW_MS)));
+        }
     }
 
     @Test

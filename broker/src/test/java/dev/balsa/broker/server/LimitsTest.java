@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.limit.HeapAccount;
 import dev.balsa.broker.limit.HeapUse;
@@ -492,8 +493,8 @@ class LimitsTest {
                 .overrides(Map.of("log.dir", "data"))
                 .read());
         assertEquals(4_000, settings.maxConnections(65_536, 3));
-        ConnectionBudget budget =
-                new ConnectionBudget(() -> settings.maxConnections(4_096, 3), HeapAccount.fixed(1 << 30));
+        ConnectionBudget budget = new ConnectionBudget(
+                () -> settings.maxConnections(4_096, 3), HeapAccount.fixed(1 << 30), SocketMemory.DEFAULT);
         assertEquals(
                 1_216,
                 IntStream.range(0, 4_000)

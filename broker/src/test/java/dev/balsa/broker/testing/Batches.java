@@ -22,7 +22,7 @@ public final class Batches {
     public static final ProducePolicy POLICY = new ProducePolicy(
             /* maxMessageBytes= */ 1 << 20,
             /* maxDecompressedBytes= */ Integer.MAX_VALUE,
-            BatchLimit.ofMemory(1, BatchLimit.MIN_BROKER_BYTES),
+            BatchLimit.ofMemory(1, 16 << 20),
             TimestampType.CREATE_TIME,
             /* maxTimestampBehindMs= */ Long.MAX_VALUE,
             /* maxTimestampAheadMs= */ 3_600_000,

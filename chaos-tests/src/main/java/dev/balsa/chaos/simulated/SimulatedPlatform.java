@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.coverage.RareBranches;
+import dev.balsa.broker.limit.HeapBudget;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -161,7 +162,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     }
 
     @Override
-    public StateStore state(FileIo files, Path directory) throws IOException {
+    public StateStore state(FileIo files, Path directory, HeapBudget heap) throws IOException {
         return state.open(directory);
     }
 

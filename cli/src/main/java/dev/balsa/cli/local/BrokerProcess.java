@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,11 +41,12 @@ public final class BrokerProcess {
     }
 
     /** Starts the broker in the background, detached from this terminal. */
-    ProcessHandle startDetached(List<String> serverCommand) throws IOException {
+    ProcessHandle startDetached(List<String> serverCommand, Map<String, String> variables) throws IOException {
         List<String> command = new ArrayList<>(DETACHED);
         command.addAll(serverCommand);
-        return start(command, Map.of(BrokerLogging.FILE_VARIABLE, log().toString()))
-                .toHandle();
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put(BrokerLogging.FILE_VARIABLE, log().toString());
+        return start(command, environment).toHandle();
     }
 
     /**

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param port the first of the {@link LocalPorts}
  * @param controllers the controller voters, as {@code id@host:port}
  * @param secure whether the brokers use TLS and authentication
+ * @param small whether the brokers run in the small mode
  */
-record ClusterLayout(Path directory, int brokers, int port, List<String> controllers, boolean secure) {
+record ClusterLayout(Path directory, int brokers, int port, List<String> controllers, boolean secure, boolean small) {
     static final int DEFAULT_BROKERS = 3;
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
@@ -42,7 +43,8 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
                 number(values, "brokers", file),
                 number(values, "port", file),
                 List.of(text(values, "controllers", file).split(",")),
-                Boolean.parseBoolean(values.getProperty("secure")));
+                Boolean.parseBoolean(values.getProperty("secure")),
+                Boolean.parseBoolean(values.getProperty("small")));
     }
 
     void save() throws IOException {
@@ -52,6 +54,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         values.setProperty("port", Integer.toString(port));
         values.setProperty("controllers", String.join(",", controllers));
         values.setProperty("secure", Boolean.toString(secure));
+        values.setProperty("small", Boolean.toString(small));
         StringWriter text = new StringWriter();
         values.store(text, "A local cluster, see: balsa up --help");
         DurableFile.write(directory.resolve(FILE), text.toString());
@@ -63,7 +66,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
     }
 
     ClusterLayout withBrokers(int count) {
-        return new ClusterLayout(directory, count, port, controllers, secure);
+        return new ClusterLayout(directory, count, port, controllers, secure, small);
     }
 
     LocalStore store() {

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 public enum JvmCommandLine {
     /** A broker; its only argument is the configuration file. */
     SERVER("server", BrokerMain.class.getName()),
+    /** A broker in the small mode. */
+    SMALL("small", BrokerMain.class.getName()),
     /** Every other command. */
     CLI("cli", "dev.balsa.cli.Balsa");
 

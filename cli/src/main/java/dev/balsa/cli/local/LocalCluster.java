@@ -35,6 +35,9 @@ final class LocalCluster {
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     private static final String HTTP_LISTENER = "http.listener";
     private static final String KAFKA_LISTENER = "kafka.listener";
+    /** As in bin/balsa. It replaces the huge pages that this process would pass on. */
+    private static final Map<String, String> SMALL_ENVIRONMENT =
+            Map.of("MALLOC_ARENA_MAX", "1", "GLIBC_TUNABLES", "glibc.malloc.mmap_threshold=131072");
 
     /**
      * The requested cluster.
@@ -43,8 +46,9 @@ final class LocalCluster {
      * @param port 0 for the existing port or the default
      * @param configs options for newly created brokers
      * @param secure false for the existing choice or plaintext
+     * @param small false for the existing choice or the default memory
      */
-    record Spec(int brokers, int port, Map<String, String> configs, boolean secure) {}
+    record Spec(int brokers, int port, Map<String, String> configs, boolean secure, boolean small) {}
 
     private final ClusterLayout layout;
 
@@ -66,12 +70,12 @@ final class LocalCluster {
     }
 
     private static LocalCluster create(Path directory, Spec spec) throws IOException {
-        int count = spec.brokers() == 0 ? ClusterLayout.DEFAULT_BROKERS : spec.brokers();
+        int count = spec.brokers() != 0 ? spec.brokers() : spec.small() ? 1 : ClusterLayout.DEFAULT_BROKERS;
         int firstPort = spec.port() == 0 ? ClusterLayout.DEFAULT_PORT : spec.port();
         List<String> controllers = IntStream.rangeClosed(1, ClusterLayout.controllersFor(count))
                 .mapToObj(id -> id + "@" + new LocalPorts(firstPort).peerEndpoint(id))
                 .toList();
-        ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers, spec.secure());
+        ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers, spec.secure(), spec.small());
         requireFreePorts(
                 layout.ports().all(count),
                 "--any-port, another first port such as --port 19092, or stop the process that uses it");
@@ -95,6 +99,12 @@ final class LocalCluster {
                     ExitCode.CONFLICT,
                     "the cluster in " + layout.directory() + " was created without --secure",
                     "choose another --dir for a secure cluster");
+        }
+        if (spec.small() && !layout.small()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "the cluster in " + layout.directory() + " was created without --small",
+                    "choose another --dir for a small cluster");
         }
         if (spec.port() != 0 && spec.port() != layout.port()) {
             throw new CommandFailure(
@@ -277,7 +287,8 @@ final class LocalCluster {
     }
 
     ProcessHandle start(int brokerId) throws IOException {
-        List<String> command = new ArrayList<>(JvmCommandLine.SERVER.withCache());
+        List<String> command =
+                new ArrayList<>((layout.small() ? JvmCommandLine.SMALL : JvmCommandLine.SERVER).withCache());
         Path options = process(brokerId).jvmOptions();
         if (Files.exists(options)) {
             // Just before the main class, so that they override the installation's options.
@@ -288,7 +299,7 @@ final class LocalCluster {
 
     ProcessHandle start(int brokerId, List<String> serverCommand) throws IOException {
 
-        return process(brokerId).startDetached(serverCommand);
+        return process(brokerId).startDetached(serverCommand, layout.small() ? SMALL_ENVIRONMENT : Map.of());
     }
 
     /** Returns the addresses of the brokers' Kafka listeners, omitting disabled ones. */

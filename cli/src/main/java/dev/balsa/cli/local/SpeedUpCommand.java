@@ -80,7 +80,7 @@ public final class SpeedUpCommand implements Callable<Integer> {
         LocalCluster cluster = LocalCluster.openOrCreate(
                 directory.resolve("cluster"),
                 new LocalCluster.Spec(
-                        BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4"), false));
+                        BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4"), false, false));
         try {
             List<String> command = new ArrayList<>(JvmCommandLine.CLI.recording(cliCache));
             command.addAll(List.of("server", "rehearse", directory.toString(), serverCache.toString()));

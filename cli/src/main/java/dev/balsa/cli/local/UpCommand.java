@@ -36,6 +36,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  balsa up",
             "  balsa up --secure",
+            "  balsa up --small",
             "  balsa up --brokers 4 --port 19092 --dir /tmp/four"
         })
 public final class UpCommand implements Callable<Integer> {
@@ -47,7 +48,8 @@ public final class UpCommand implements Callable<Integer> {
     @Option(
             names = "--brokers",
             paramLabel = "N",
-            description = "Number of brokers, 1 to 32 (default: 3, or the size of the existing cluster).")
+            description =
+                    "Number of brokers, 1 to 32 (default: 3, 1 with --small, or the size of the existing cluster).")
     private int brokers;
 
     @Option(
@@ -80,6 +82,11 @@ public final class UpCommand implements Callable<Integer> {
                     "Create the cluster with TLS, authentication and ACLs. Its CA and certificates go to security/"
                             + " in its directory, and further commands run as the administrator.")
     private boolean secure;
+
+    @Option(
+            names = "--small",
+            description = "Create the cluster in the small mode: one broker with every feature, in 256 MiB of memory.")
+    private boolean small;
 
     @Option(
             names = "--object-store",
@@ -137,7 +144,7 @@ public final class UpCommand implements Callable<Integer> {
     private int start(Path chosen, int firstPort) throws IOException {
         Map<String, String> options = Units.expand(configs);
         LocalCluster cluster =
-                LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, firstPort, options, secure));
+                LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, firstPort, options, secure, small));
         ClusterLayout layout = cluster.layout();
         for (String option : cluster.ignoredOptions(options)) {
             terminal.progress("warning: --config " + option + " is ignored, because the brokers exist already; run"
@@ -183,10 +190,9 @@ public final class UpCommand implements Callable<Integer> {
                     bootstrap, String.join(",", kafka), httpUrls, layout.directory(), layout.secure(), members));
             return;
         }
-        terminal.line(
-                launcher.isEmpty()
-                        ? members.size() + " brokers are already running: " + bootstrap
-                        : members.size() + " brokers are ready: " + bootstrap);
+        terminal.line((members.size() == 1 ? "1 broker is" : members.size() + " brokers are")
+                + (launcher.isEmpty() ? " already running: " : " ready: ")
+                + bootstrap);
         if (!httpUrls.isEmpty()) {
             terminal.line("Web console (also /metrics, /healthz, /readyz): " + String.join(" ", httpUrls));
         }

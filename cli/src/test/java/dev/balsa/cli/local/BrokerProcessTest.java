@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,7 @@ class BrokerProcessTest {
     @EnabledOnOs(OS.LINUX)
     void keepsParentSessionAndIgnoresTerminalSignals() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
-        ProcessHandle process = broker.startDetached(SLEEPER);
+        ProcessHandle process = broker.startDetached(SLEEPER, Map.of());
         try {
             Path name = Path.of("/proc", Long.toString(process.pid()), "comm");
             await("the shell to become the broker")
@@ -55,7 +56,7 @@ class BrokerProcessTest {
     @EnabledOnOs(OS.LINUX)
     void pidFileIsIndependentOfWallClock() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
-        ProcessHandle process = broker.startDetached(SLEEPER);
+        ProcessHandle process = broker.startDetached(SLEEPER, Map.of());
         try {
             long ticks = startTicks(process) - startTicks(ProcessHandle.of(1).orElseThrow());
             assertEquals(

@@ -20,7 +20,7 @@ class LocalClusterOptionsTest {
     @Test
     void reportsOptionsThatReachNoBroker() throws IOException {
         // An existing layout, since creating one requires its ports to be free.
-        new ClusterLayout(directory, 1, 9092, List.of("1@127.0.0.1:9192"), false).save();
+        new ClusterLayout(directory, 1, 9092, List.of("1@127.0.0.1:9192"), false, false).save();
         Path first = directory.resolve("broker-1");
         Files.createDirectories(first);
         Files.writeString(first.resolve("broker.properties"), "broker.rack=a\n");
@@ -36,7 +36,8 @@ class LocalClusterOptionsTest {
     void allBrokersShareAStoreWhoseBackupsSurviveAPurge() throws IOException {
         LocalCluster cluster;
         try (PortBlock ports = PortBlock.reserve()) {
-            cluster = LocalCluster.openOrCreate(directory, new LocalCluster.Spec(1, ports.first(), Map.of(), false));
+            cluster = LocalCluster.openOrCreate(
+                    directory, new LocalCluster.Spec(1, ports.first(), Map.of(), false, false));
         }
         assertEquals(List.of(LocalStore.URL), ignored(2, Map.of(LocalStore.URL, "s3://other")));
         assertTrue(Files.readAllLines(cluster.process(2).config())
@@ -59,7 +60,7 @@ class LocalClusterOptionsTest {
     }
 
     private List<String> ignored(int brokers, Map<String, String> options) throws IOException {
-        return LocalCluster.openOrCreate(directory, new LocalCluster.Spec(brokers, 0, options, false))
+        return LocalCluster.openOrCreate(directory, new LocalCluster.Spec(brokers, 0, options, false, false))
                 .ignoredOptions(options);
     }
 }

@@ -31,8 +31,8 @@ public final class NettyChannelFactory implements ChannelFactory {
     private static final int CONNECT_TIMEOUT_MS = 2_000;
 
     private static final int PAGE_BYTES = 8 << 10;
-    /** Base-2 logarithm of the number of pages per chunk. */
-    private static final int PAGES_SHIFT = 11;
+    /** Base-2 logarithm of the number of pages per chunk. A process with a very small heap gets chunks of 1 MiB. */
+    private static final int PAGES_SHIFT = Runtime.getRuntime().maxMemory() < 80 << 20 ? 7 : 11;
 
     /**
      * A process-wide allocator with 16 MiB chunks; threads cache small buffers. With the default chunks of gRPC (2 MiB)

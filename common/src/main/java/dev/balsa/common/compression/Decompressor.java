@@ -77,8 +77,13 @@ public final class Decompressor implements PayloadDecompressor {
      * @param window a buffer of any size that the reader uses until it is closed
      */
     public RecordReader stream(RecordBatch batch, byte[] window) throws InvalidBatchException {
+        return stream(batch, window, RecordBatch.MAX_PAYLOAD_BYTES);
+    }
+
+    /** As {@link #stream(RecordBatch, byte[])}, but the reader fails beyond this many decompressed bytes. */
+    public RecordReader stream(RecordBatch batch, byte[] window, int maxPayloadBytes) throws InvalidBatchException {
         return batch.isCompressed()
-                ? batch.records(open(batch.compressionType(), batch.payload(), RecordBatch.MAX_PAYLOAD_BYTES), window)
+                ? batch.records(open(batch.compressionType(), batch.payload(), maxPayloadBytes), window)
                 : batch.records(this, RecordBatch.MAX_PAYLOAD_BYTES);
     }
 
@@ -89,7 +94,7 @@ public final class Decompressor implements PayloadDecompressor {
             InputStream in = switch (type) {
                 case NONE -> new ByteArrayInputStream(compressed);
                 case GZIP -> new GZIPInputStream(new ByteArrayInputStream(compressed), GZIP_INPUT_BYTES);
-                case SNAPPY -> new SnappyStream(compressed);
+                case SNAPPY -> new SnappyStream(compressed, limitBytes);
                 case LZ4 -> new Lz4Stream(compressed);
                 case ZSTD ->
                     new ZstdInputStreamNoFinalizer(new ByteArrayInputStream(compressed), RecyclingBufferPool.INSTANCE);

@@ -1,6 +1,5 @@
 package dev.balsa.common.compression;
 
-import dev.balsa.common.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,7 +10,7 @@ import org.xerial.snappy.Snappy;
  * not replace it with the library's own stream.
  */
 final class SnappyStream extends BlockStream {
-    /** A single block exceeds {@link RecordBatch#MAX_PAYLOAD_BYTES}. */
+    /** A single block exceeds the limit of the whole payload. */
     static final class BlockTooLargeException extends IOException {
         private static final long serialVersionUID = 1L;
     }
@@ -31,10 +30,12 @@ final class SnappyStream extends BlockStream {
 
     private final byte[] compressed;
     private final ByteBuffer in;
+    private final int limitBytes;
     private final boolean isRaw;
     private byte[] block = new byte[0];
 
-    SnappyStream(byte[] compressed) {
+    SnappyStream(byte[] compressed, int limitBytes) {
+        this.limitBytes = limitBytes;
         this.compressed = compressed;
         this.in = ByteBuffer.wrap(compressed);
         this.isRaw = !isAtHeader();
@@ -69,7 +70,7 @@ final class SnappyStream extends BlockStream {
         int at = in.position();
         in.position(at + blockBytes);
         int claimedBytes = Snappy.uncompressedLength(compressed, at, blockBytes);
-        checkDeclaredSize(blockBytes, claimedBytes);
+        checkDeclaredSize(blockBytes, claimedBytes, limitBytes);
         if (claimedBytes <= maxBytes) {
             return Snappy.uncompress(compressed, at, blockBytes, target, start);
         }
@@ -81,12 +82,12 @@ final class SnappyStream extends BlockStream {
     }
 
     /** Applies Balsa's limits, whichever version of the library an application uses. */
-    static void checkDeclaredSize(int blockBytes, int claimedBytes) throws IOException {
+    static void checkDeclaredSize(int blockBytes, int claimedBytes, int limitBytes) throws IOException {
         if (claimedBytes < 0 || claimedBytes > (long) blockBytes * MAX_BLOCK_RATIO) {
             throw new IOException(
                     "a block of " + blockBytes + " bytes declares an uncompressed size of " + claimedBytes);
         }
-        if (claimedBytes > RecordBatch.MAX_PAYLOAD_BYTES) {
+        if (claimedBytes > limitBytes) {
             throw new BlockTooLargeException();
         }
     }

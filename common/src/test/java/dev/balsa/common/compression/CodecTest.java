@@ -127,12 +127,12 @@ class CodecTest {
     /** Calls the check directly, because the library has a similar one that runs first. */
     @Test
     void limitsTheSizeOfASnappyBlock() throws Exception {
-        SnappyStream.checkDeclaredSize(3, 66);
-        assertThrows(IOException.class, () -> SnappyStream.checkDeclaredSize(3, 67));
-        SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES);
+        SnappyStream.checkDeclaredSize(3, 66, LIMIT_BYTES);
+        assertThrows(IOException.class, () -> SnappyStream.checkDeclaredSize(3, 67, LIMIT_BYTES));
+        SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES, LIMIT_BYTES);
         assertThrows(
                 SnappyStream.BlockTooLargeException.class,
-                () -> SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES + 1));
+                () -> SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES + 1, LIMIT_BYTES));
     }
 
     @Test

@@ -16,13 +16,16 @@ final class FetchBufferPool {
     /** The consumer's default fetch size per partition, and the header that follows. */
     static final int BUFFER_BYTES = (1 << 20) + EntryFrame.HEADER_BYTES;
 
-    private static final int MAX_DIRECT = 16;
-    private static final int MAX_SPARE_HEAP = 8;
-
-    private final BufferPool heap = BufferPool.heap(BUFFER_BYTES, MAX_SPARE_HEAP);
+    private final int maxDirect;
+    private final BufferPool heap;
     private final ArrayDeque<ByteBuffer> spare = new ArrayDeque<>();
     /** Weak, so that a buffer that is never released is replaced once it has been garbage collected. */
     private final List<WeakReference<ByteBuffer>> allocated = new ArrayList<>();
+
+    FetchBufferPool(int directBytes) {
+        maxDirect = Math.ceilDiv(directBytes, BUFFER_BYTES);
+        heap = BufferPool.heap(BUFFER_BYTES, maxDirect / 2);
+    }
 
     ByteBuffer acquire() {
         ByteBuffer direct = acquireDirect();
@@ -34,7 +37,7 @@ final class FetchBufferPool {
             return spare.removeLast().clear();
         }
         allocated.removeIf(buffer -> buffer.refersTo(null));
-        if (allocated.size() == MAX_DIRECT) {
+        if (allocated.size() == maxDirect) {
             return null;
         }
         ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);

@@ -23,7 +23,7 @@ public final class SegmentPool implements AutoCloseable {
     final IndexCache indexes;
     final BufferPool readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
 
-    final FetchBufferPool fetchBuffers = new FetchBufferPool();
+    final FetchBufferPool fetchBuffers;
     final BufferPool writeBuffers;
 
     final UnforcedLogs unforced;
@@ -38,6 +38,7 @@ public final class SegmentPool implements AutoCloseable {
         this.io = io;
         this.unforced = new UnforcedLogs(maxUnforcedLogs);
         this.settings = settings;
+        this.fetchBuffers = new FetchBufferPool(settings.bufferBytes());
         int writeBytes = Math.clamp(settings.segmentBytes(), MIN_WRITE_BUFFER_BYTES, MAX_WRITE_BUFFER_BYTES);
         this.writeBuffers = BufferPool.direct(writeBytes & -FileIo.BLOCK_BYTES, SPARE_WRITE_BUFFERS);
         this.files = new OpenFiles(io, settings.maxOpenFiles());

@@ -88,7 +88,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     /** The time that a working disk may need for the large entries in its queue. */
     private static final long LARGE_WRITE_NANOS = 10_000_000_000L;
 
-    private static final int STAGING_BYTES = 4 << 20;
+    private static final int STAGING_DIVISOR = 4;
 
     private final StoreLayout layout;
     private final SegmentPool pool;
@@ -364,7 +364,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
 
     private static JournalSettings journalSettings(LogStoreSettings settings) {
         int fileBytes = settings.journalFileBytes();
-        return new JournalSettings(fileBytes, settings.journalFiles(), Math.min(STAGING_BYTES, fileBytes));
+        int stagingBytes = Integer.highestOneBit(settings.segments().bufferBytes() / STAGING_DIVISOR);
+        return new JournalSettings(fileBytes, settings.journalFiles(), Math.min(stagingBytes, fileBytes));
     }
 
     private void startThreads(Path directory) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class FetchBufferPoolTest {
     @Test
     void slowClientsHoldBoundedDirectMemory() {
-        var pool = new FetchBufferPool();
+        var pool = new FetchBufferPool(16 << 20);
         List<ByteBuffer> held = Stream.generate(pool::acquire).limit(20).toList();
         assertEquals(16, held.stream().filter(ByteBuffer::isDirect).count());
 

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -133,7 +134,7 @@ class HeapBudgetsTest {
             assertCoverage(fillers);
             fillers.prepare();
             try (RequestStorm storm = new RequestStorm(
-                    requests, kafkaFrames(kafkaPort, fillers), broker.bootstrap(), kafkaPort, httpPort)) {
+                    requests, kafkaFrames(kafkaPort, fillers.wideTopicId()), broker.bootstrap(), kafkaPort, httpPort)) {
                 report("prepared", broker, fillers);
                 await("all budgets are full")
                         .pollDelay(Duration.ZERO)
@@ -182,14 +183,14 @@ class HeapBudgetsTest {
         assertEquals(Set.of(), rows, "rows of the heap table that this test does not fill");
     }
 
-    private static List<byte[]> kafkaFrames(int port, BudgetFillers fillers) throws IOException {
+    static List<byte[]> kafkaFrames(int port, Uuid wideTopicId) throws IOException {
         List<byte[]> frames = new ArrayList<>();
         try (KafkaSocket socket = new KafkaSocket(port)) {
             var served = (ApiVersionsResponseData)
                     socket.call(new ApiVersionsRequestData(), 0).data();
             served.apiKeys()
-                    .forEach(api -> frames.addAll(LargestKafkaRequests.of(
-                            ApiKeys.forId(api.apiKey()), api.maxVersion(), fillers.wideTopicId())));
+                    .forEach(api -> frames.addAll(
+                            LargestKafkaRequests.of(ApiKeys.forId(api.apiKey()), api.maxVersion(), wideTopicId)));
         }
         return frames;
     }

@@ -2,6 +2,7 @@ package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.SocketMemory;
 import dev.balsa.broker.config.ListenerProtocol;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
@@ -148,10 +149,17 @@ public final class KafkaServer implements ListenerExtension.Bound {
         }
         channel.pipeline().addLast(wrongPorts.handler(WrongPortLog.Listener.KAFKA, false));
         channel.pipeline().addLast(new Connection(channel, channel.eventLoop(), dependencies, table));
+        int bufferBytes = dependencies.connections().sockets().bufferBytes();
+        if (bufferBytes > 0) {
+            channel.config().setOption(ChannelOption.SO_RCVBUF, bufferBytes);
+            channel.config().setOption(ChannelOption.SO_SNDBUF, bufferBytes);
+        }
         channel.config()
                 .setAllocator(PooledByteBufAllocator.DEFAULT)
-                .setRecvByteBufAllocator(
-                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES))
+                .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(
+                        MIN_READ_BYTES,
+                        FIRST_READ_BYTES,
+                        bufferBytes > 0 ? SocketMemory.SMALL_READ_BYTES : MAX_READ_BYTES))
                 .setAutoRead(true);
     }
 

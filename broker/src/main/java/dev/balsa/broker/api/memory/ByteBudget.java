@@ -48,12 +48,15 @@ public final class ByteBudget {
     /** A failed acquisition counts as a shortage if it would leave less than 1/6 of the limit. */
     private static final int LOW_WATERMARK_DIVISOR = 6;
 
-    private static final long MIN_LARGE_BYTES = 8 << 20;
+    /** No smaller acquisition counts as large, except on a small heap. */
+    static final long MIN_LARGE_BYTES = 8 << 20;
+
     private static final long MAX_REGULAR_BYTES = 16 << 20;
     /** The largest batch with the rest of its decoded request. */
     private static final long MAX_LARGE_BYTES = 100 << 20;
 
     private final long maxBytes;
+    private final long minLargeBytes;
     private final boolean reservesForEmptyShares;
     private final HeapAccount account;
     private final HeapAccount largeAccount;
@@ -63,8 +66,14 @@ public final class ByteBudget {
     private final LongAdder rejections = new LongAdder();
     private volatile boolean shortage;
 
-    private ByteBudget(long maxBytes, boolean reservesForEmptyShares, HeapAccount account, HeapAccount largeAccount) {
+    private ByteBudget(
+            long maxBytes,
+            long minLargeBytes,
+            boolean reservesForEmptyShares,
+            HeapAccount account,
+            HeapAccount largeAccount) {
         this.maxBytes = maxBytes;
+        this.minLargeBytes = minLargeBytes;
         this.reservesForEmptyShares = reservesForEmptyShares;
         this.account = account;
         this.largeAccount = largeAccount;
@@ -76,15 +85,15 @@ public final class ByteBudget {
      * @param account for this budget alone
      * @param large may be shared with other budgets
      */
-    static ByteBudget forSmallAllocations(HeapAccount account, HeapAccount large) {
-        return new ByteBudget(account.maxBytes(), false, account, large);
+    static ByteBudget forSmallAllocations(long minLargeBytes, HeapAccount account, HeapAccount large) {
+        return new ByteBudget(account.maxBytes(), minLargeBytes, false, account, large);
     }
 
     /**
      * Creates a budget that reserves a sixth for empty shares, so that small allocations cannot starve a large one.
      */
-    static ByteBudget forLargeAllocations(long maxBytes, HeapAccount account, HeapAccount large) {
-        return new ByteBudget(maxBytes, true, account, large);
+    static ByteBudget forLargeAllocations(long maxBytes, long minLargeBytes, HeapAccount account, HeapAccount large) {
+        return new ByteBudget(maxBytes, minLargeBytes, true, account, large);
     }
 
     /** Returns false, acquiring nothing, if the limit or a fair share would be exceeded. */
@@ -120,7 +129,7 @@ public final class ByteBudget {
 
     /** The largest acquisition that does not count as large. */
     long maxRegularBytes() {
-        return Math.clamp(maxBytes / 5 * 2, MIN_LARGE_BYTES, MAX_REGULAR_BYTES);
+        return Math.clamp(maxBytes / 5 * 2, minLargeBytes, MAX_REGULAR_BYTES);
     }
 
     public boolean isLarge(long bytes) {

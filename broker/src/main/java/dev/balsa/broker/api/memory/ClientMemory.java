@@ -16,9 +16,15 @@ import java.util.List;
  * @param requests all other requests, and the fixed overhead of open requests and streams
  * @param listings what requests load and build on their way to a response
  * @param maxBatchBytes the largest batch that this broker's memory allows
+ * @param maxRequestBytes the heap that one decoded request may take, apart from large batches
  */
 public record ClientMemory(
-        ByteBudget produce, ByteBudget responses, ByteBudget requests, ListingBudget listings, int maxBatchBytes) {
+        ByteBudget produce,
+        ByteBudget responses,
+        ByteBudget requests,
+        ListingBudget listings,
+        int maxBatchBytes,
+        long maxRequestBytes) {
     /** The size of each budget, chosen for a 1 GiB heap and 256 MiB of direct memory. */
     public static final long DEFAULT_BYTES = 64L << 20;
 
@@ -35,11 +41,14 @@ public record ClientMemory(
     public static ClientMemory of(long produceBytes, long responseBytes, long requestBytes) {
         HeapAccount large = HeapAccount.fixed(Long.MAX_VALUE);
         return new ClientMemory(
-                ByteBudget.forLargeAllocations(produceBytes, HeapAccount.fixed(produceBytes), large),
-                ByteBudget.forLargeAllocations(responseBytes, HeapAccount.fixed(responseBytes), large),
-                ByteBudget.forSmallAllocations(HeapAccount.fixed(requestBytes), large),
+                ByteBudget.forLargeAllocations(
+                        produceBytes, ByteBudget.MIN_LARGE_BYTES, HeapAccount.fixed(produceBytes), large),
+                ByteBudget.forLargeAllocations(
+                        responseBytes, ByteBudget.MIN_LARGE_BYTES, HeapAccount.fixed(responseBytes), large),
+                ByteBudget.forSmallAllocations(ByteBudget.MIN_LARGE_BYTES, HeapAccount.fixed(requestBytes), large),
                 new ListingBudget(HeapAccount.fixed(Math.max(requestBytes, DEFAULT_BYTES))),
-                BatchLimit.HIGHEST.maxBytes());
+                BatchLimit.HIGHEST.maxBytes(),
+                Math.clamp(requestBytes / 2, MIN_REQUEST_LIMIT_BYTES, DEFAULT_BYTES / 2));
     }
 
     public static ClientMemory withDefaults() {
@@ -50,19 +59,17 @@ public record ClientMemory(
     public static ClientMemory forMemory(HeapBudget heap, long directBytes) {
         HeapAccount produce = heap.account(HeapUse.PRODUCE);
         HeapAccount fetch = heap.account(HeapUse.FETCH);
+        HeapAccount requests = heap.account(HeapUse.REQUESTS);
         HeapAccount large = heap.account(HeapUse.LARGE_MESSAGES);
+        long minLargeBytes = heap.fit(ByteBudget.MIN_LARGE_BYTES);
         long fetchBytes = Math.min(fetch.maxBytes(), Math.max(DEFAULT_BYTES, directBytes / BUDGETS_PER_DIRECT_MEMORY));
         return new ClientMemory(
-                ByteBudget.forLargeAllocations(produce.maxBytes(), produce, large),
-                ByteBudget.forLargeAllocations(fetchBytes, fetch, large),
-                ByteBudget.forSmallAllocations(heap.account(HeapUse.REQUESTS), large),
+                ByteBudget.forLargeAllocations(produce.maxBytes(), minLargeBytes, produce, large),
+                ByteBudget.forLargeAllocations(fetchBytes, minLargeBytes, fetch, large),
+                ByteBudget.forSmallAllocations(minLargeBytes, requests, large),
                 new ListingBudget(heap.account(HeapUse.LISTINGS)),
-                BatchLimit.bytesFor(heap, directBytes));
-    }
-
-    /** The heap that one decoded request may take, apart from large batches: 16 to 32 MiB. */
-    public long maxRequestBytes() {
-        return Math.clamp(requests.maxBytes() / 2, MIN_REQUEST_LIMIT_BYTES, DEFAULT_BYTES / 2);
+                BatchLimit.bytesFor(heap, directBytes),
+                Math.clamp(requests.maxBytes() / 2, heap.fit(MIN_REQUEST_LIMIT_BYTES), DEFAULT_BYTES / 2));
     }
 
     public List<LimitUsage> limits() {

@@ -22,11 +22,13 @@ public final class ConnectionBudget {
 
     private final IntSupplier max;
     private final HeapAccount heap;
+    private final SocketMemory sockets;
     private final Rejections rejections = new Rejections();
     private int open;
     private int openGrpc;
 
-    public ConnectionBudget(IntSupplier max, HeapAccount heap) {
+    public ConnectionBudget(IntSupplier max, HeapAccount heap, SocketMemory sockets) {
+        this.sockets = sockets;
         this.heap = heap;
         this.max = max;
     }
@@ -54,7 +56,11 @@ public final class ConnectionBudget {
     }
 
     public int max() {
-        return max.getAsInt();
+        return Math.min(max.getAsInt(), sockets.maxConnections());
+    }
+
+    public SocketMemory sockets() {
+        return sockets;
     }
 
     public synchronized LimitUsage usage() {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * time. Thread-safe and non-blocking; futures complete on any thread.
  */
 public final class PartitionCaptures {
-    private static final int CHUNK_BYTES = 4 << 20;
+    public static final int CHUNK_BYTES = 4 << 20;
     private static final int MAX_UPLOADS = 4;
     private static final long BARRIER_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long LEASE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -75,11 +75,6 @@ public final class PartitionCaptures {
 
     /** @param timer runs a short task after a delay in nanoseconds, never within the call */
     public PartitionCaptures(
-            Replicas replicas, ObjectStorage objects, BackgroundScheduler scheduler, ObjLongConsumer<Runnable> timer) {
-        this(replicas, objects, scheduler, timer, CHUNK_BYTES);
-    }
-
-    PartitionCaptures(
             Replicas replicas,
             ObjectStorage objects,
             BackgroundScheduler scheduler,

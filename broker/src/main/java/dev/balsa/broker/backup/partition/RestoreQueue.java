@@ -59,7 +59,7 @@ public final class RestoreQueue implements ReplicaInitializer {
     /** A store that fails only some requests may well recover, so it gets about a minute. */
     private static final int MAX_UNREADABLE_REPEATS = 60;
     /** Downloaded and not yet durable. A larger object is processed alone. */
-    private static final long MAX_BUFFERED_BYTES = 16 << 20;
+    public static final long MAX_BUFFERED_BYTES = 16 << 20;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -87,6 +87,7 @@ public final class RestoreQueue implements ReplicaInitializer {
     private final LifecycleDependencies dependencies;
     private final Supplier<MetadataImage> image;
     private final ObjectStorage objects;
+    private final long maxBufferedBytes;
     private final Map<RaftGroupId, Waiting> replicas = new ConcurrentSkipListMap<>();
     private final SequencedSet<Waiting> queued = new LinkedHashSet<>();
     private final SequencedSet<Waiting> active = new LinkedHashSet<>();
@@ -95,7 +96,12 @@ public final class RestoreQueue implements ReplicaInitializer {
     private long bufferedBytes;
     private volatile boolean isClosed;
 
-    public RestoreQueue(LifecycleDependencies dependencies, Supplier<MetadataImage> image, ObjectStorage objects) {
+    public RestoreQueue(
+            LifecycleDependencies dependencies,
+            Supplier<MetadataImage> image,
+            ObjectStorage objects,
+            long maxBufferedBytes) {
+        this.maxBufferedBytes = maxBufferedBytes;
         this.dependencies = dependencies;
         this.image = image;
         this.objects = objects;
@@ -245,7 +251,7 @@ public final class RestoreQueue implements ReplicaInitializer {
                 continue;
             }
             StoredObject object = Objects.requireNonNull(replica.restore).nextObject();
-            if (bufferedBytes > 0 && bufferedBytes + object.getSizeBytes() > MAX_BUFFERED_BYTES) {
+            if (bufferedBytes > 0 && bufferedBytes + object.getSizeBytes() > maxBufferedBytes) {
                 return;
             }
             if (hasSpace(replica, object) && replica.log.diskState().acceptsData()) {

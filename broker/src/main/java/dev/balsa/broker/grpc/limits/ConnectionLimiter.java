@@ -139,7 +139,8 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
         private void sendGoAway(ChannelHandlerContext ctx) {
             byte[] reason = ("this broker serves " + budget.max()
-                            + " connections already; share connections, close idle ones, or raise max.connections")
+                            + " connections already; share connections, close idle ones, or raise max.connections"
+                            + (budget.max() == budget.sockets().maxConnections() ? " and the broker's memory" : ""))
                     .getBytes(StandardCharsets.UTF_8);
             ByteBuf frame = ctx.alloc().buffer();
             header(frame, 2 * Integer.BYTES + reason.length, GO_AWAY_FRAME);

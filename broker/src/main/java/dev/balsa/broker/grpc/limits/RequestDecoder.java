@@ -157,7 +157,10 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
             }
             try {
                 byte[] bytes = read(stream);
-                long maxBytes = tracer.maxDecodedBytes() + Math.max(0, bytes.length - MAX_REGULAR_BYTES);
+                // A large batch must get past this limit, so that it is rejected with the limit that applies to it.
+                long regularBytes =
+                        hasBatches ? Math.min(MAX_REGULAR_BYTES, tracer.maxDecodedBytes() / 2) : MAX_REGULAR_BYTES;
+                long maxBytes = tracer.maxDecodedBytes() + Math.max(0, bytes.length - regularBytes);
                 charge(RequestScanner.decodedBytes(prototype.getDescriptorForType(), bytes, maxBytes));
                 CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
                 // Saves a copy of each batch. A field then retains the whole request, until its write completes.

@@ -57,7 +57,7 @@ public final class BatchValidator {
     /** Whether {@link #validate} may take too long for an event loop. A compressed batch may expand to 64 MiB. */
     public static boolean isExpensive(RecordBatch batch, ProducePolicy policy) {
         return batch.isCompressed()
-                || batch.sizeBytes() > BatchLimit.MIN_BROKER_BYTES
+                || batch.sizeBytes() > BatchLimit.MAX_REGULAR_BYTES
                 || (policy.compression() != null && policy.compression().codec() != CompressionType.NONE);
     }
 
@@ -119,7 +119,7 @@ public final class BatchValidator {
         byte[] window = batch.isCompressed() ? takeWindow() : NO_WINDOW;
         RecordRules rules = new RecordRules(policy, batch.isCompressed(), clock.millis());
         int index = 0;
-        try (RecordReader reader = decompressor.stream(batch, window)) {
+        try (RecordReader reader = decompressor.stream(batch, window, policy.maxPayloadBytes())) {
             reader.limitRecordBytes(policy.maxRecordBytes());
             long largestMs = RecordBatch.NO_TIMESTAMP;
             int recordBytes = 0;

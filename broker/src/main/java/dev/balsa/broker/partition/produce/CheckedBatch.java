@@ -27,7 +27,7 @@ public record CheckedBatch(
 
     /** The size that counts toward a queue. The produce budget limits the number of larger batches. */
     public int queuedBytes() {
-        return Math.min(sizeBytes(), BatchLimit.MIN_BROKER_BYTES);
+        return Math.min(sizeBytes(), BatchLimit.MAX_REGULAR_BYTES);
     }
 
     public boolean isIdempotent() {

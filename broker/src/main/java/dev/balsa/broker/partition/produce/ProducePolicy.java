@@ -13,6 +13,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.compression.Recompressor;
 import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Locale;
 import java.util.Map;
@@ -39,8 +40,8 @@ public record ProducePolicy(
         long maxTimestampAheadMs,
         CleanupPolicy cleanup,
         @Nullable Recompressor compression) {
-    /** Every broker has the memory to decompress a record of this size. */
-    private static final int MIN_RECORD_LIMIT_BYTES = 16 << 20;
+    /** Brokers that take batches of this size have the memory for a batch of any size after decompression. */
+    private static final int ANY_PAYLOAD_BATCH_BYTES = 16 << 20;
 
     /** Returns the policy of a Raft group's topic, or the defaults if the topic was deleted. */
     public static ProducePolicy of(
@@ -56,7 +57,7 @@ public record ProducePolicy(
                 defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
                 defaults.valueOf(TopicOption.MAX_DECOMPRESSED_MESSAGE_BYTES, configs),
                 assignment == null
-                        ? BatchLimit.ofTopic(BatchLimit.MIN_BROKER_BYTES)
+                        ? BatchLimit.ofTopic(BatchLimit.MAX_REGULAR_BYTES)
                         : replicaLimits.apply(assignment.partition()),
                 defaults.timestampType(configs),
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_BEFORE_MAX_MS, configs),
@@ -86,6 +87,13 @@ public record ProducePolicy(
 
     /** The largest decompressed record. */
     int maxRecordBytes() {
-        return Math.max(MIN_RECORD_LIMIT_BYTES, replicaLimit.maxBytes());
+        return replicaLimit.maxBytes();
+    }
+
+    /** The largest decompressed batch. Compaction and queues hold a whole one in memory. */
+    int maxPayloadBytes() {
+        return replicaLimit.maxBytes() < ANY_PAYLOAD_BATCH_BYTES
+                ? replicaLimit.maxBytes()
+                : RecordBatch.MAX_PAYLOAD_BYTES;
     }
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ByteBudgetTest {
-    private final ByteBudget budget =
-            ByteBudget.forSmallAllocations(HeapAccount.fixed(1_000), HeapAccount.fixed(Long.MAX_VALUE));
+    private final ByteBudget budget = ByteBudget.forSmallAllocations(
+            ByteBudget.MIN_LARGE_BYTES, HeapAccount.fixed(1_000), HeapAccount.fixed(Long.MAX_VALUE));
 
     private static int acquireAll(ByteBudget budget, ByteBudget.Share share) {
         int acquired = 0;
@@ -58,8 +58,8 @@ class ByteBudgetTest {
 
     @Test
     void smallAllocationsDoNotStarveALargeOne() {
-        ByteBudget large =
-                ByteBudget.forLargeAllocations(1_200, HeapAccount.fixed(1_200), HeapAccount.fixed(Long.MAX_VALUE));
+        ByteBudget large = ByteBudget.forLargeAllocations(
+                1_200, ByteBudget.MIN_LARGE_BYTES, HeapAccount.fixed(1_200), HeapAccount.fixed(Long.MAX_VALUE));
         for (int i = 0; i < 5; i++) {
             acquireAll(large, new ByteBudget.Share());
         }

@@ -9,7 +9,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MemorySizingTest {
     @ParameterizedTest
     @CsvSource({
-        "128, 256, 20, 20",
+        "64, 32, 5, 5",
+        "256, 256, 20, 20",
         "1024, 256, 64, 64",
         "4096, 256, 256, 64",
         "2048, 1024, 128, 128",

@@ -194,7 +194,8 @@ final class SteppedCluster implements ObjectStorage {
                     /* state= */ () -> {},
                     /* hasDiskFailed= */ () -> false,
                     Assertions::fail);
-            restores = new RestoreQueue(dependencies, () -> image, SteppedCluster.this);
+            restores =
+                    new RestoreQueue(dependencies, () -> image, SteppedCluster.this, RestoreQueue.MAX_BUFFERED_BYTES);
             lifecycle = new ReplicaLifecycle(dependencies, restores);
             captures =
                     new PartitionCaptures(replicas, SteppedCluster.this, logs.scheduler(), this::schedule, CHUNK_BYTES);

@@ -165,7 +165,11 @@ class ReplicaLifecycleTest {
             metadata = new MetadataPublisher(images.load());
             lifecycle = new ReplicaLifecycle(
                     dependencies,
-                    new RestoreQueue(dependencies, metadata::image, new NoObjectStorage(new ObjectKeys("c"), 1)));
+                    new RestoreQueue(
+                            dependencies,
+                            metadata::image,
+                            new NoObjectStorage(new ObjectKeys("c"), 1),
+                            RestoreQueue.MAX_BUFFERED_BYTES));
             metadata.listen(lifecycle);
             lifecycle.startExisting(images.load());
         }

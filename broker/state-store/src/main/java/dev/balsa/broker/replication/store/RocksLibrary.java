@@ -7,19 +7,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Loads the RocksDB native library, extracting it from its jar unless it is on the library path. */
 public final class RocksLibrary {
+    private static final Logger LOG = LoggerFactory.getLogger(RocksLibrary.class);
     private static final String FILE_NAME = Environment.getJniLibraryFileName("rocksdb");
 
     private RocksLibrary() {}
 
-    static void load() throws IOException {
-        if (!isInstalled()) {
-            loadFromJar();
+    /** @param onDisk tried before the temporary directory, which may be a tmpfs that keeps the library in memory */
+    static synchronized void load(@Nullable Path onDisk) throws IOException {
+        if (!isInstalled() && (onDisk == null || !tryLoadFromJar(onDisk))) {
+            loadFromJar(Files.createTempDirectory("balsa-rocksdb"));
         }
         RocksDB.loadLibrary();
     }
@@ -29,11 +34,23 @@ public final class RocksLibrary {
                 .anyMatch(directory -> Files.exists(Path.of(directory, FILE_NAME)));
     }
 
+    private static boolean tryLoadFromJar(Path parent) {
+        try {
+            loadFromJar(Files.createDirectories(parent.resolve("library")));
+            return true;
+        } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
+            LOG.info(
+                    "Cannot load the RocksDB library from {}, so the temporary directory is used: {}",
+                    parent,
+                    e.toString());
+            return false;
+        }
+    }
+
     /**
      * Deletes the extracted file right after loading it. Deleting on exit would leak 17 MB whenever a broker is killed.
      */
-    private static void loadFromJar() throws IOException {
-        Path tempDirectory = Files.createTempDirectory("balsa-rocksdb");
+    private static void loadFromJar(Path tempDirectory) throws IOException {
         try {
             NativeLibraryLoader.getInstance().loadLibrary(tempDirectory.toString());
         } finally {

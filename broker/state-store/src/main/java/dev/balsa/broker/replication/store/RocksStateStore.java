@@ -56,15 +56,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStateStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateStore.class);
-    private static final long CACHE_BYTES = 32L << 20;
+    /** The default for the block cache, which includes the write buffers. */
+    public static final long MEMORY_BYTES = 32L << 20;
+
     private static final int BLOOM_BITS_PER_KEY = 10;
-    private static final long WRITE_BUFFERS_BYTES = 8L << 20;
-    private static final long WRITE_BUFFER_BYTES = 2L << 20;
+    /** The part of the memory for all write buffers, and the part of those for one. */
+    private static final int WRITE_DIVISOR = 4;
     /**
      * Space for a flush and a compaction. Running out midway would block writes for seconds, so no flush starts with
      * less.
      */
-    private static final long MIN_FREE_BYTES_TO_FLUSH = 2 * WRITE_BUFFERS_BYTES;
+    private static final long MIN_FREE_BYTES_TO_FLUSH = 2 * MEMORY_BYTES / WRITE_DIVISOR;
 
     private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
     /** Native objects, closed in reverse order of creation. RocksDB has no finalizers to fall back on. */
@@ -91,10 +93,15 @@ public final class RocksStateStore implements StateStore {
      * @param files used only to check free space
      */
     public static RocksStateStore open(FileIo files, Path directory) throws IOException {
-        RocksLibrary.load();
+        return open(files, directory, MEMORY_BYTES);
+    }
+
+    /** @param memoryBytes at most {@link #MEMORY_BYTES} */
+    public static RocksStateStore open(FileIo files, Path directory, long memoryBytes) throws IOException {
+        RocksLibrary.load(memoryBytes < MEMORY_BYTES ? directory : null);
         try {
             try {
-                return openVerified(files, directory);
+                return openVerified(files, directory, memoryBytes);
             } catch (RocksDBException e) {
                 if (!isCorruption(e)) {
                     throw e;
@@ -104,7 +111,7 @@ public final class RocksStateStore implements StateStore {
                         "The state database is corrupt ({}); moved it to {} and rebuilding it from snapshots and logs",
                         e.getMessage(),
                         quarantine);
-                return openVerified(files, directory);
+                return openVerified(files, directory, memoryBytes);
             }
         } catch (RocksDBException e) {
             Status status = e.getStatus();
@@ -116,11 +123,12 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    private static RocksStateStore openVerified(FileIo files, Path directory) throws IOException, RocksDBException {
+    private static RocksStateStore openVerified(FileIo files, Path directory, long memoryBytes)
+            throws IOException, RocksDBException {
         Files.createDirectories(directory);
         RocksStateStore store = new RocksStateStore(files, directory);
         try {
-            store.open();
+            store.open(memoryBytes);
             // Lets the file system be found now, while descriptors are plentiful.
             var _ = store.hasSpaceToFlush();
             return store;
@@ -151,8 +159,9 @@ public final class RocksStateStore implements StateStore {
         return Files.move(directory, target);
     }
 
-    private void open() throws RocksDBException {
-        Cache cache = own(new LRUCache(CACHE_BYTES));
+    private void open(long memoryBytes) throws RocksDBException {
+        long writeBytes = memoryBytes / WRITE_DIVISOR;
+        Cache cache = own(new LRUCache(memoryBytes));
         DBOptions options = own(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
@@ -164,10 +173,10 @@ public final class RocksStateStore implements StateStore {
                 .setKeepLogFileNum(2)
                 .setStatsDumpPeriodSec(0)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
-                .setWriteBufferManager(own(new WriteBufferManager(WRITE_BUFFERS_BYTES, cache)));
+                .setWriteBufferManager(own(new WriteBufferManager(writeBytes, cache)));
         // Shared by all families; without a table config, each would allocate its own 8 MiB cache.
         ColumnFamilyOptions familyOptions = own(new ColumnFamilyOptions())
-                .setWriteBufferSize(WRITE_BUFFER_BYTES)
+                .setWriteBufferSize(writeBytes / WRITE_DIVISOR)
                 .setMaxWriteBufferNumber(2)
                 .setCompressionType(CompressionType.NO_COMPRESSION)
                 .setTableFormatConfig(tableConfig(cache));
