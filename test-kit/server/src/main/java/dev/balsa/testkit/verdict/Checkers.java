@@ -167,7 +167,11 @@ public final class Checkers {
         boolean hasCrashed = group.getHistoryList().stream()
                 .flatMap(rebalance -> rebalance.getEventsList().stream())
                 .anyMatch(event -> CRASHES.contains(event.getCause()));
-        return !hasCrashed && !seen.consumption().hasDisturbedCommits && group.getHistoryCount() > 1;
+        // An application rewinds by itself after it has aborted a transaction.
+        return !hasCrashed
+                && seen.consumption().transactionalCommits().isEmpty()
+                && !seen.consumption().hasDisturbedCommits
+                && group.getHistoryCount() > 1;
     }
 
     private static void checkWrites(
