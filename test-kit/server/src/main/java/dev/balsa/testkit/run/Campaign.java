@@ -53,7 +53,7 @@ public final class Campaign {
         }
         trials.addAll(skipped);
         List<String> order = scenarios.stream().map(Scenario::label).toList();
-        trials.sort(Comparator.comparing(trial -> order.indexOf(trial.fault())));
+        trials.sort(Comparator.comparingInt(trial -> order.indexOf(trial.fault())));
         return trials;
     }
 

@@ -133,7 +133,7 @@ public final class Activity {
         return clients.values().stream()
                 .flatMap(client -> client.errors.values().stream())
                 .max(Comparator.comparing((ClientError error) -> WORK.contains(error.operation()))
-                        .thenComparing(ClientError::event));
+                        .thenComparingInt(ClientError::event));
     }
 
     /**

@@ -47,9 +47,9 @@ final class OrderChecker {
         sends.forEach(equal -> collect(equal, sequences));
         for (List<Written> records : sequences.values()) {
             records.removeIf(record -> record.offsets().isEmpty());
-            records.sort(Comparator.comparing(
+            records.sort(Comparator.comparingInt(
                             (Written record) -> record.first().attempt().event())
-                    .thenComparing(record -> record.first().index()));
+                    .thenComparingInt(record -> record.first().index()));
             checkSequence(records);
         }
     }

@@ -193,7 +193,7 @@ public final class ProgressChecker {
                 place -> reader.commits() || processed != null ? place.committed() : place.fetched();
         Map<Place, Integer> waiting = count(hasGroup ? behind : reader.places(), from, processed);
         if (isOneBehind(reader, behind)) {
-            if (processed != null && waiting.isEmpty() ? hasSettled : hasTimedOut) {
+            if ((processed != null && waiting.isEmpty()) ? hasSettled : hasTimedOut) {
                 findings.add(commitBehind(reader, behind.getFirst()));
                 return true;
             }
@@ -245,13 +245,12 @@ public final class ProgressChecker {
     }
 
     private Finding commitBehind(Reader reader, Place place) {
-        Consumption.Commit last =
+        Optional<Consumption.Commit> last =
                 evidence.consumption(seen -> seen.commits.getOrDefault(key(reader, place), List.of()).stream()
-                        .reduce((_, next) -> next)
-                        .orElse(null));
+                        .reduce((_, next) -> next));
         return new Finding(
                 Arguments.nameOf(Finding.Kind.COMMIT_BEHIND),
-                last == null ? "" : last.client(),
+                last.map(Consumption.Commit::client).orElse(""),
                 place.topic(),
                 "group " + Arguments.quoted(reader.group()) + " has read " + place.name() + " through offset "
                         + place.committed()
@@ -259,7 +258,7 @@ public final class ProgressChecker {
                 "",
                 COMMIT_NEXT_OFFSET,
                 1,
-                last == null ? List.of() : List.of(last.event()));
+                last.map(Consumption.Commit::event).stream().toList());
     }
 
     private Finding stalled(Reader reader, Map<Place, Integer> waiting) {
@@ -320,7 +319,7 @@ public final class ProgressChecker {
                 .values()
                 .stream()
                 .filter(equal -> equal.size() >= REPLAYS_OF_A_LOOP)
-                .max(Comparator.comparing(List::size))
+                .max(Comparator.comparingInt(List::size))
                 .orElse(List.of());
     }
 

@@ -198,12 +198,11 @@ final class WriteChecker {
         ClientLibrary library = evidence.library(retry.attempt().client());
         // A library retries a record with its timestamp, while a new send gets the current time.
         boolean isNewSend = first.record().timestampMs() != retry.record().timestampMs();
-        if (first.attempt().outcome() == Outcome.ABANDONED
-                || evidence.consumption().replays.stream()
-                                .anyMatch(replay -> !replay.input().isEmpty()
-                                        && first.attempt().event() < replay.event()
-                                        && replay.event() < retry.attempt().event())
-                        && isNewSend) {
+        boolean isReadAgain = evidence.consumption().replays.stream()
+                .anyMatch(replay -> !replay.input().isEmpty()
+                        && first.attempt().event() < replay.event()
+                        && replay.event() < retry.attempt().event());
+        if (first.attempt().outcome() == Outcome.ABANDONED || (isReadAgain && isNewSend)) {
             return "write the output and commit the input offsets in one transaction, or deduplicate by a record id";
         }
         if (!first.attempt().isIdempotent()) {
