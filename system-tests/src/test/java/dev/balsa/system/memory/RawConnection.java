@@ -27,6 +27,7 @@ final class RawConnection {
     private final AtomicInteger nextStream = new AtomicInteger(1);
     private final AtomicLong receivedBytes = new AtomicLong();
     private volatile String goAwayReason = "";
+    private volatile boolean hasEndedCall;
 
     private RawConnection(EventLoops loops, int port, boolean reads) {
         this.reads = reads;
@@ -64,6 +65,11 @@ final class RawConnection {
     /** Returns the number of response bytes received. */
     long receivedBytes() {
         return receivedBytes.get();
+    }
+
+    /** Whether the broker has ended a call. A call that it rejects at once has no response bytes. */
+    boolean hasEndedCall() {
+        return hasEndedCall;
     }
 
     /** Returns the debug data of the broker's GOAWAY frame, or an empty string. */
@@ -122,6 +128,21 @@ final class RawConnection {
                 ChannelHandlerContext context, int stream, ByteBuf data, int paddingBytes, boolean endOfStream) {
             receivedBytes.addAndGet(data.readableBytes());
             return reads ? data.readableBytes() + paddingBytes : 0;
+        }
+
+        @Override
+        public void onHeadersRead(
+                ChannelHandlerContext context,
+                int stream,
+                Http2Headers headers,
+                int dependency,
+                short weight,
+                boolean exclusive,
+                int paddingBytes,
+                boolean endOfStream) {
+            if (endOfStream) {
+                hasEndedCall = true;
+            }
         }
 
         @Override

@@ -278,7 +278,8 @@ class SmallModeTest {
             }
         }
         eventually("every producer has a response, or was disconnected")
-                .until(() -> producers.stream().allMatch(each -> each.receivedBytes() > 0 || !each.isOpen()));
+                .until(() -> producers.stream()
+                        .allMatch(each -> each.receivedBytes() > 0 || each.hasEndedCall() || !each.isOpen()));
     }
 
     private void sendLargestRequests() throws Exception {
