@@ -198,7 +198,7 @@ export class Service {
     try {
       if (this.running) process.kill(-this.#processGroup, name);
     } catch (error) {
-      // The service may exit at any time. macOS refuses to signal a group of zombies.
+      // The service may exit at any time. macOS rejects a signal to a group of zombies.
       if (error.code !== 'ESRCH' && error.code !== 'EPERM') throw error;
     }
   }

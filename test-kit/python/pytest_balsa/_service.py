@@ -199,7 +199,7 @@ class Service:
             self._end()
 
     def _signal(self, number: int) -> None:
-        # The service may exit at any time. macOS refuses to signal a group of zombies.
+        # The service may exit at any time. macOS rejects a signal to a group of zombies.
         with suppress(ProcessLookupError, PermissionError):
             if self.running:
                 os.killpg(self._process_group, number)

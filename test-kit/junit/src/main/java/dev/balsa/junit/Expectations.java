@@ -95,7 +95,7 @@ public final class Expectations {
         return with(Control.STALL_TIMEOUT_FIELD, timeout.toMillis());
     }
 
-    /** Reads the application's results anew on each call. */
+    /** Reads the application's results again on each call. */
     Json fields() {
         return results == null ? fields : fields.with("processed", List.copyOf(results.get()));
     }
