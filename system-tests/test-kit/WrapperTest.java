@@ -204,10 +204,10 @@ class WrapperTest {
 
     /** The script expects this test to fail. */
     @Test
-    void serviceThatDiesFailsItsTest(Balsa balsa) throws InterruptedException {
+    void serviceThatDiesFailsItsTest(Balsa balsa) {
         Service service = balsa.service("sh", "-c", "exit 5").start();
         while (service.isRunning()) {
-            Thread.sleep(10);
+            Thread.onSpinWait();
         }
     }
 

@@ -1,7 +1,8 @@
 """Tests an application under broker faults. Only the module plugin needs pytest."""
 
-from ._balsa import Balsa, CheckFailed, Finding, Record, Rule, Verdict, cluster
+from ._balsa import Balsa, CheckFailed, Finding, Record, Verdict, cluster
 from ._control import ControlError
+from ._rule import Rule
 from ._service import Service, ServiceFailed
 
 __all__ = [

@@ -7,12 +7,10 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from ._control import ControlError
-
-if TYPE_CHECKING:
-    from ._balsa import Balsa, Rule
+from ._rule import Rule
 
 # Runs a command in a process group of its own, prints the group's id, and exits with the command's code once no
 # process has the output open. If standard input closes first, the test has died. Each wrapper has this script.
@@ -42,12 +40,24 @@ class ServiceFailed(AssertionError):
     """A service has not done what the test waited for. The message ends with its output."""
 
 
+class _Cluster(Protocol):
+    """What a service needs of the test cluster."""
+
+    @property
+    def kafka(self) -> str: ...
+
+    @property
+    def grpc(self) -> str: ...
+
+    def expire_session(self, group: str, member: str | None = None, *, timeout_ms: int | None = None) -> list[str]: ...
+
+
 class Service:
     """A program under test, with the processes that it starts. They end with the test, even if that is killed."""
 
     def __init__(
         self,
-        balsa: "Balsa",
+        balsa: _Cluster,
         command: Sequence[Word],
         group: str | None,
         member: str | None,
@@ -95,7 +105,7 @@ class Service:
         self._process_group = int(self._supervisor.stdout.readline())
         return self
 
-    def crash_at(self, rule: "Rule", *, timeout_ms: int = 60_000) -> None:
+    def crash_at(self, rule: Rule, *, timeout_ms: int = 60_000) -> None:
         """Waits until a hold rule has a request, kills the service, drops the request, and starts the service again."""
         __tracebackhide__ = True
         if rule._fields.get("do") != "hold":

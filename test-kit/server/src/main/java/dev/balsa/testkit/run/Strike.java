@@ -94,7 +94,7 @@ final class Strike {
         return awaitedJoin < 0 ? Optional.empty() : evidence.activity().joinAfter(awaitedJoin);
     }
 
-    /** Does what must precede the load: a second instance takes longer to start than the first needs for its backlog. */
+    /** Starts a second instance before the load, since its start takes longer than the backlog would last. */
     void prepare(Supervisor supervisor) {
         if (plan.scenario() == Scenario.SECOND_INSTANCE) {
             supervisor.startSecond();

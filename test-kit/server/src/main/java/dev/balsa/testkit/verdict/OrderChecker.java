@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /**
  * Finds records of one client and key that a retry has put into the log in another order than that of their first
- * attempts. Records without a key have no order to keep. Transactions are left out, since an abort discards their order.
+ * attempts. Records without a key have no order to keep. Transactions are left out, since an abort resets the order.
  */
 final class OrderChecker {
     private record Sequence(String client, int partition, long key) {}
