@@ -71,7 +71,10 @@ class CommandsTest {
         }
     }
 
-    /** Writes an order and drains its queue. Arguments: the listener, and whether it accepts early. */
+    /**
+     * Writes two orders and drains its queue after each, so that it has work after a fault. Arguments: the listener,
+     * and whether it accepts early.
+     */
     static final class Billing {
         public static void main(String[] arguments) throws Exception {
             var addresses = new TestKit.Addresses(
@@ -82,22 +85,25 @@ class CommandsTest {
             try (Control control = new Control(addresses);
                     var admin = new BalsaAdmin(Map.of("bootstrap.servers", addresses.grpc()));
                     var writer = listener.writer(control)) {
-                if (admin.queues().create("billing", "orders", QueueAdmin.Start.EARLIEST)) {
-                    writer.send("orders", "o-1");
-                }
+                boolean isFirstStart = admin.queues().create("billing", "orders", QueueAdmin.Start.EARLIEST);
                 try (var reader = listener.queueReader(control)) {
-                    while (admin.queues().describe("billing", "orders").stream()
-                            .anyMatch(queue -> queue.counts().backlog() > 0 || queue.unavailablePartitions() > 0)) {
-                        List<String> orders = reader.poller().get();
-                        if (acceptsEarly) {
-                            accept(reader);
+                    for (String next : List.of("o-1", "o-2")) {
+                        if (isFirstStart) {
+                            writer.send("orders", next);
                         }
-                        for (String order : orders) {
-                            writer.send("invoices", "invoice for " + order);
-                        }
-                        Files.write(processed, orders, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-                        if (!acceptsEarly) {
-                            accept(reader);
+                        while (admin.queues().describe("billing", "orders").stream()
+                                .anyMatch(queue -> queue.counts().backlog() > 0 || queue.unavailablePartitions() > 0)) {
+                            List<String> orders = reader.poller().get();
+                            if (acceptsEarly) {
+                                accept(reader);
+                            }
+                            for (String order : orders) {
+                                writer.send("invoices", "invoice for " + order);
+                            }
+                            Files.write(processed, orders, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                            if (!acceptsEarly) {
+                                accept(reader);
+                            }
                         }
                     }
                 }
@@ -210,7 +216,7 @@ class CommandsTest {
                 Control.fieldOfEach(report, "runs", "detail"),
                 report::toString);
         Control.assertContains(
-                report.toString(), "has accepted", "at orders-0 offset 0", "hold on acknowledge, applied");
+                report.toString(), "has accepted", "at orders-0 offset ", "hold on acknowledge, applied");
     }
 
     @ParameterizedTest
