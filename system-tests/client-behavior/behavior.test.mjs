@@ -21,9 +21,9 @@ async function inTurn(send, values) {
 
 /**
  * Runs `body` on a new topic. `log` is what the topic must then hold, partition by partition, and `kinds` are the
- * findings that the test kit must report. `body` returns the expectations for the verdict.
+ * findings that the test kit must report, with `remedy` if given. `body` returns the expectations for the verdict.
  */
-function scenario(name, { partitions = 1, log, kinds = [], replicated = false }, body) {
+function scenario(name, { partitions = 1, log, kinds = [], remedy, replicated = false }, body) {
   const topic = `orders-${++topics}`;
   const run = async (cluster, context) => {
     await cluster.createTopic(topic, { partitions });
@@ -33,6 +33,7 @@ function scenario(name, { partitions = 1, log, kinds = [], replicated = false },
     if (kafka) return;
     const { findings, report } = await cluster.verdict(expectations);
     assert.deepEqual([...new Set(findings.map(({ kind }) => kind))].sort(), kinds, report);
+    if (remedy) assert.match(findings[0].remedy, remedy);
   };
   const skip = kafka && replicated && 'needs several brokers';
   test(name, { skip }, kafka ? (context) => run(kafka, context) : withBalsa(run));
@@ -110,7 +111,7 @@ describe('kafkajs', () => {
 
   const twoLeaders = { partitions: 2, replicated: true };
   scenario('a send to two brokers loses a record if a leader moves',
-    { ...twoLeaders, log: orders(1, 2), kinds: ['send_error_ignored'] },
+    { ...twoLeaders, log: orders(1, 2), kinds: ['send_error_ignored'], remedy: /one partition per send/ },
     leaderMoves((send, messages) => send(messages)));
   scenario('safe: one partition per send', { ...twoLeaders, log: orders(1, 2, 3) },
     leaderMoves((send, messages) => inTurn(send, messages.map((message) => [message]))));

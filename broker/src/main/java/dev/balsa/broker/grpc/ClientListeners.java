@@ -37,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Configures the Netty server for clients, with a limit on every resource that a client can use. */
 public final class ClientListeners {
-    /** What a request may have beside its largest batch. */
+    /** The size that a request may have in addition to its largest batch. */
     private static final int ENVELOPE_BYTES = 64 << 10;
 
     private static final int MAX_METADATA_BYTES = 8 << 10;

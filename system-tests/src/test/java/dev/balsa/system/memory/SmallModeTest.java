@@ -38,6 +38,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.Uuid;
@@ -280,6 +281,12 @@ class SmallModeTest {
         eventually("every producer has a response, or was disconnected")
                 .until(() -> producers.stream()
                         .allMatch(each -> each.receivedBytes() > 0 || each.hasEndedCall() || !each.isOpen()));
+        Map<String, Long> outcomes = producers.stream()
+                .collect(Collectors.groupingBy(
+                        each -> each.receivedBytes() > 0 ? "served" : each.hasEndedCall() ? "rejected" : "disconnected",
+                        Collectors.counting()));
+        System.out.println(outcomes);
+        assertTrue(outcomes.containsKey("served"), outcomes::toString);
     }
 
     private void sendLargestRequests() throws Exception {

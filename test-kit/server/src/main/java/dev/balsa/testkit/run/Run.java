@@ -106,7 +106,7 @@ final class Run {
                                 baseline.longestPause().multipliedBy(3))));
     }
 
-    /** What the run has shown about the program. Only for a run without faults that has survived. */
+    /** Returns the program's observed behavior. Only for a run without faults that has survived. */
     Baseline baseline() {
         return Objects.requireNonNull(observed);
     }

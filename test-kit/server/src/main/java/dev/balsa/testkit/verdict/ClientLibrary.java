@@ -52,6 +52,16 @@ enum ClientLibrary {
                 + (this == KAFKAJS ? ", and give each record a key" : "");
     }
 
+    /** Returns an addition to the remedy for a write that was given up after a change of leader, or an empty string. */
+    String afterLeaderChange() {
+        String advice = ", write to one partition per send: a send to several can resolve without all its records";
+        return switch (this) {
+            case KAFKAJS -> ". If the send did resolve" + advice;
+            case UNKNOWN -> ". With kafkajs" + advice;
+            default -> "";
+        };
+    }
+
     String startAtEarliest() {
         return switch (this) {
             case KAFKAJS -> "subscribe with fromBeginning: true";

@@ -134,6 +134,9 @@ final class SendErrorChecker {
 
     private void report(Send send, String detail, String remedy) {
         Attempt attempt = send.attempt();
+        String ofLibrary = attempt.error().contains("NOT_LEADER")
+                ? evidence.library(attempt.client()).afterLeaderChange()
+                : "";
         findings.add(
                 Kind.SEND_ERROR_IGNORED,
                 attempt.client(),
@@ -143,7 +146,7 @@ final class SendErrorChecker {
                                 + (attempt.error().isEmpty() ? "got no response" : "failed with " + attempt.error())
                                 + " and was not repeated" + detail,
                         evidence.faultAround(attempt, Integer.MAX_VALUE),
-                        remedy,
+                        remedy + ofLibrary,
                         List.of(attempt.event())));
     }
 }
