@@ -15,10 +15,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code balsa test --service} as a process. The part {@code applications} of CI covers the common bugs. */
@@ -28,7 +31,9 @@ class ServiceTest {
     @TempDir
     Path directory;
 
-    /** Appends each order to the file in its first argument, and exits if a commit fails. */
+    private List<String> program = java(Billing.class, "table");
+
+    /** Appends each order to the file in its first argument, and exits if a commit fails. A second limits its commits. */
     static final class Billing {
         public static void main(String[] arguments) throws IOException {
             var addresses = new TestKit.Addresses(System.getenv("KAFKA_BOOTSTRAP_SERVERS"), "", "");
@@ -37,12 +42,15 @@ class ServiceTest {
             }
             try (Control control = new Control(addresses);
                     var reader = Listener.KAFKA.reader(control, false)) {
+                int commits = arguments.length > 1 ? Integer.parseInt(arguments[1]) : Integer.MAX_VALUE;
                 while (true) {
                     List<String> orders = reader.poller().get();
                     if (!orders.isEmpty()) {
                         Files.write(
                                 Path.of(arguments[0]), orders, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-                        reader.commit().run();
+                        if (commits-- > 0) {
+                            reader.commit().run();
+                        }
                     }
                 }
             }
@@ -53,7 +61,7 @@ class ServiceTest {
         List<String> command = java(TestKitMain.class, "test", "--service", "-o=json", "--seed=1", "--report=report");
         command.addAll(List.of(options));
         command.add("--");
-        command.addAll(java(Billing.class, "table"));
+        command.addAll(program);
         Process test = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -132,6 +140,44 @@ class ServiceTest {
                 .parse(directory.resolve("report/junit.xml").toFile())
                 .getDocumentElement();
         assertEquals(List.of("2", "1"), List.of(suite.getAttribute("tests"), suite.getAttribute("failures")));
+    }
+
+    @Test
+    void serviceThatProcessesItsInputButStopsCommittingIsBehind() throws Exception {
+        program = java(Billing.class, "table", "1");
+        JsonObject report = test(1, "--input=orders=9", "--processed=cat table", "--faults=rebalance");
+
+        assertEquals(List.of("commit_behind"), Control.fieldOfEach(report, "runs", "detail"), report::toString);
+        assertContains(report.toString(), "commit when the input pauses");
+    }
+
+    @Test
+    void commandThatHangsFailsTheRunAndIsKilled() throws Exception {
+        JsonObject report = test(1, "--input=orders=9", "--timeout=30s", "--processed=sleep 999 & echo $! > pid; wait");
+
+        assertContains(report.toString(), "--processed has not ended within 30 s");
+        assertHasEnded("pid");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void crashLoopIsNamedAndItsOrphansAreKilled() throws Exception {
+        program = List.of("sh", "-c", "(sleep 999 & echo $! > pid); exit 7");
+        JsonObject report = test(1, "--input=orders=9");
+
+        assertContains(report.toString(), "exits whenever it is started", "after exit code 7");
+        assertHasEnded("pid");
+    }
+
+    /** An orphan that nothing has reaped still has a handle, but no command. */
+    private void assertHasEnded(String pidFile) throws IOException {
+        Optional<ProcessHandle> process = ProcessHandle.of(
+                Long.parseLong(Files.readString(directory.resolve(pidFile)).strip()));
+        try {
+            assertEquals(Optional.empty(), process.flatMap(each -> each.info().command()));
+        } finally {
+            process.ifPresent(ProcessHandle::destroyForcibly);
+        }
     }
 
     @Test

@@ -58,11 +58,12 @@ public final class Janitor implements AutoCloseable {
             process.destroyForcibly();
         } else if (processes.add(process)) {
             publish();
-            var _ = process.onExit().thenRun(() -> forget(process));
+            var _ = process.onExit().thenRun(() -> release(process));
         }
     }
 
-    private synchronized void forget(ProcessHandle process) {
+    /** Reverses {@link #adopt}. */
+    public synchronized void release(ProcessHandle process) {
         if (processes.remove(process) && !isClosed) {
             publish();
         }

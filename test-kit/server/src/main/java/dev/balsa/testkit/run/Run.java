@@ -95,8 +95,7 @@ final class Run {
         this.plan = plan;
         this.progress = progress;
         name = plan == null ? Trial.NONE : plan.name();
-        workspace = new Workspace(
-                kit, settings.checks().processed(), settings.report().resolve(name + ".log"));
+        workspace = new Workspace(kit, settings, settings.report().resolve(name + ".log"), progress);
         stallTimeout = Objects.requireNonNullElse(
                 settings.stallTimeout(),
                 baseline == null
@@ -237,7 +236,18 @@ final class Run {
         if (supervisor.isLate()) {
             problems.add("has not caught up after " + timeout().toSeconds() + " s");
         }
+        // A fault can explain an offset that is never committed.
+        ProgressChecker commits = plan == null && stalls.isEmpty() && problems.isEmpty() ? lastWait : null;
+        if (commits != null && commits.uncommitted().isPresent()) {
+            progress.accept("the service has processed its input; waiting up to " + SLOW_COMMIT.toSeconds()
+                    + " s for it to commit the offsets");
+            var _ = supervisor.await(SLOW_COMMIT, () -> commits.uncommitted().isEmpty());
+        }
         supervisor.stop();
+        if (commits != null) {
+            commits.uncommitted().ifPresent(stalls::add);
+        }
+        notes.addAll(supervisor.notes());
         problems.addAll(supervisor.problems());
         if (lastWait != null && lastWait.awaitsCommitAtClose() && stalls.isEmpty()) {
             stalls.addAll(lastWait.conclude());
@@ -301,8 +311,15 @@ final class Run {
         BooleanSupplier isReady = () ->
                 topics.isEmpty() ? activity.hasWorkAfter(-1) : topics.stream().allMatch(activity::isRead);
         Duration timeout = Collections.max(List.of(stallTimeout, ProgressChecker.STALL_TIMEOUT.multipliedBy(2)));
-        var _ = supervisor.await(
-                timeout, () -> isReady.getAsBoolean() || supervisor.exitCodes().size() >= MAX_RESTARTS_PER_PHASE);
+        BooleanSupplier isDecided =
+                () -> isReady.getAsBoolean() || supervisor.exitCodes().size() >= MAX_RESTARTS_PER_PHASE;
+        if (!supervisor.await(IDLE_HINT, isDecided) && !supervisor.isLate()) {
+            if (plan == null) {
+                progress.accept("waiting up to " + timeout.toSeconds() + " s for the service to "
+                        + (activity.clients().isEmpty() ? "connect" : "start its work"));
+            }
+            var _ = supervisor.await(timeout.minus(IDLE_HINT), isDecided);
+        }
         if (isReady.getAsBoolean()) {
             startup = Collections.max(List.of(startup, supervisor.uptime()));
             var _ = supervisor.await(AFTER_FIRST_FETCH, () -> false);
@@ -314,7 +331,10 @@ final class Run {
                         + topics.stream()
                                 .filter(topic -> !activity.isRead(topic))
                                 .toList();
-        problems.add("the service " + missing + (activity.clients().isEmpty() ? "; " + Campaign.CONNECT : ""));
+        problems.add(
+                supervisor.exitCodes().size() >= MAX_RESTARTS_PER_PHASE
+                        ? "the service exits whenever it is started; see its output"
+                        : "the service " + missing + (activity.clients().isEmpty() ? "; " + Campaign.CONNECT : ""));
         return false;
     }
 

@@ -25,6 +25,9 @@ final class Supervisor implements AutoCloseable {
     /** As in Kubernetes, between SIGTERM and SIGKILL. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
 
+    /** The exit code of a process that SIGTERM has ended. */
+    private static final int TERMINATED = 143;
+
     private static final long RESTART_DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final TestKit kit;
@@ -33,6 +36,7 @@ final class Supervisor implements AutoCloseable {
     private final long deadlineNanos;
     private final List<Integer> exitCodes = new ArrayList<>();
     private final List<String> problems = new CopyOnWriteArrayList<>();
+    private final List<String> notes = new CopyOnWriteArrayList<>();
     private Program first;
     private long startNanos;
     private @Nullable Program second;
@@ -142,8 +146,11 @@ final class Supervisor implements AutoCloseable {
     }
 
     private void terminate(Program instance) {
-        if (instance.isRunning() && !instance.terminate(GRACE_PERIOD)) {
+        boolean wasRunning = instance.isRunning();
+        if (wasRunning && !instance.terminate(GRACE_PERIOD)) {
             problems.add("still running " + GRACE_PERIOD.toSeconds() + " s after SIGTERM");
+        } else if (wasRunning && instance.exitCode() != 0 && instance.exitCode() != TERMINATED) {
+            notes.add("exit code " + instance.exitCode() + " after SIGTERM");
         }
         kit.evidence().onProcess("has exited with code " + instance.exitCode());
     }
@@ -180,6 +187,11 @@ final class Supervisor implements AutoCloseable {
 
     List<String> problems() {
         return problems.stream().distinct().toList();
+    }
+
+    /** Events that are worth showing, but fail no run. */
+    List<String> notes() {
+        return notes.stream().distinct().toList();
     }
 
     @Override

@@ -16,16 +16,19 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The environment and the files that the program and the user's shell commands share during one run. */
 final class Workspace {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration SLOW_COMMAND = Duration.ofSeconds(10);
     /** After reading the results, a wait pauses this many times as long, to leave the CPU to the program. */
     private static final int PAUSE_FACTOR = 4;
 
@@ -37,6 +40,8 @@ final class Workspace {
     private final TestKit.Addresses addresses;
     private final Janitor janitor;
     private final String processedCommand;
+    private final Duration commandTimeout;
+    private final Consumer<String> progress;
     private final Path log;
     private final Path processed;
     private final Path sent;
@@ -44,10 +49,12 @@ final class Workspace {
     private long nextReadNanos = System.nanoTime();
 
     /** @param log receives the standard output and error of all processes */
-    Workspace(TestKit kit, String processedCommand, Path log) throws IOException {
+    Workspace(TestKit kit, Settings settings, Path log, Consumer<String> progress) throws IOException {
         addresses = kit.addresses();
         janitor = kit.janitor();
-        this.processedCommand = processedCommand;
+        processedCommand = settings.checks().processed();
+        commandTimeout = Objects.requireNonNullElse(settings.timeout(), COMMAND_TIMEOUT);
+        this.progress = progress;
         this.log = log;
         processed = janitor.directory().resolve("processed");
         sent = janitor.directory().resolve("sent");
@@ -61,7 +68,7 @@ final class Workspace {
         ProcessBuilder builder = builder(command);
         builder.environment().put("BALSA_INSTANCE", Integer.toString(instance));
         try {
-            return new Program(builder.start(), janitor);
+            return new Program(builder, janitor);
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.USAGE, String.valueOf(e.getMessage()), "give a program that exists after --");
@@ -86,22 +93,31 @@ final class Workspace {
         return builder;
     }
 
-    /** Runs a shell command, unless it is empty, and returns its failure in words. */
+    /**
+     * Runs a shell command, unless it is empty, and returns its failure in words.
+     *
+     * @throws ControlException if it does not end in time
+     */
     Optional<String> run(String option, String command) {
         return command.isEmpty() ? Optional.empty() : run(option, builder(List.of("sh", "-c", command)));
     }
 
     private Optional<String> run(String option, ProcessBuilder builder) {
         try {
-            Process process = builder.start();
-            janitor.adopt(process.toHandle());
-            // Its children are left alone if it succeeds, since it may have started a database.
-            if (!Polling.holdsWithin(COMMAND_TIMEOUT, () -> !process.isAlive())) {
-                new Program(process, janitor).kill();
-                return Optional.of(option + " has not ended within " + COMMAND_TIMEOUT.toMinutes() + " min");
+            Program command = new Program(builder, janitor);
+            Duration first = Collections.min(List.of(SLOW_COMMAND, commandTimeout));
+            if (!Polling.holdsWithin(first, () -> !command.isRunning())) {
+                progress.accept(option + " is still running after " + first.toSeconds() + " s");
+                if (!Polling.holdsWithin(commandTimeout.minus(first), () -> !command.isRunning())) {
+                    command.kill();
+                    throw ControlException.invalid(option + " has not ended within " + commandTimeout.toSeconds()
+                            + " s; if it needs longer, raise --timeout");
+                }
             }
-            return Optional.of(option + " has failed with exit code " + process.exitValue())
-                    .filter(_ -> process.exitValue() != 0);
+            // It may have started a database.
+            command.detach();
+            return Optional.of(option + " has failed with exit code " + command.exitCode())
+                    .filter(_ -> command.exitCode() != 0);
         } catch (IOException e) {
             return Optional.of(option + " cannot be run: " + e.getMessage());
         }

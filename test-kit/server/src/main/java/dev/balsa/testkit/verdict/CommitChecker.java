@@ -187,7 +187,8 @@ final class CommitChecker {
                     + library(log, record).startAtEarliest();
         }
         return consumption.wasFetched(Topics.target(log.name(), record.partition()), record.offset())
-                ? library(log, record).commitAfterProcessing()
+                ? (processed.isEmpty() ? "the list of processed records is empty; if that is right, " : "")
+                        + library(log, record).commitAfterProcessing()
                 : "no client has fetched this record; " + library(log, record).resumeAtCommit();
     }
 

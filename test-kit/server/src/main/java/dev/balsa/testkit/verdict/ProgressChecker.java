@@ -121,6 +121,44 @@ public final class ProgressChecker {
         return observe(true).orElseThrow();
     }
 
+    /**
+     * Returns a finding if the group has processed all of its input, but has committed only a part. A group without any
+     * commit keeps its offsets elsewhere. Call this only after a wait that has ended without findings.
+     */
+    public Optional<Finding> uncommitted() {
+        String group =
+                scope.processed().get() == null ? "" : scope.processingGroup().get();
+        if (group.isEmpty()) {
+            return Optional.empty();
+        }
+        for (Reader reader : backlogs.readers(group, List.of())) {
+            List<Place> places = reader.places().stream()
+                    .filter(place -> scope.inputs().contains(place.topic()))
+                    .toList();
+            List<Place> behind = places.stream()
+                    .filter(place -> backlogs.hasRecordFrom(place, place.committed()))
+                    .toList();
+            if (!reader.isQueue() && reader.commits() && !behind.isEmpty()) {
+                return Optional.of(uncommitted(reader, behind.getFirst(), behind.size() < places.size()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Finding uncommitted(Reader reader, Place place, boolean hasCommittedOthers) {
+        return Finding.of(
+                Finding.Kind.COMMIT_BEHIND,
+                evidence.consumption(seen -> seen.lastReaders.getOrDefault(key(reader, place), "")),
+                place.topic(),
+                "group " + Arguments.quoted(reader.group()) + " has processed all of " + place.name()
+                        + ", which ends at offset " + place.end() + ", but has committed "
+                        + (place.committed() < 0 ? "no offset" : "only offset " + place.committed())
+                        + ", so each restart or rebalance repeats records",
+                "",
+                (hasCommittedOthers ? "commit every partition of a batch, and not only that of its last record; " : "")
+                        + "commit when the input pauses, or before the consumer closes");
+    }
+
     private Optional<List<Finding>> observe(boolean isFinal) {
         List<Reader> readers = backlogs.readers(scope.group(), scope.inputs());
         List<Name> names = scope.processed().get();
