@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -31,6 +32,7 @@ final class ProcessHandler implements QueueHandler {
     private final String group;
     private final Consumer<String> warnings;
     private final CountDownLatch shuttingDown = new CountDownLatch(1);
+    private final AtomicLong failures = new AtomicLong();
     private volatile long terminateAtNanos;
 
     ProcessHandler(List<String> command, String group, Consumer<String> warnings) {
@@ -56,8 +58,14 @@ final class ProcessHandler implements QueueHandler {
         if (shuttingDown.await(SHUTDOWN_SIGNALS.contains(exitCode) ? SIGNAL_DELAY_MS : 0, TimeUnit.MILLISECONDS)) {
             throw new StopWorkerException();
         }
+        failures.incrementAndGet();
         warnings.accept("warning: exit code " + exitCode + " for " + delivery);
         throw new ReleaseException("exit code " + exitCode);
+    }
+
+    /** The number of deliveries whose command has failed. */
+    long failures() {
+        return failures.get();
     }
 
     private int run(Delivery delivery) throws InterruptedException {

@@ -66,6 +66,11 @@ final class WorkCommand implements Callable<Integer> {
             long count =
                     new WorkerRun(options, handler).run(queue, concurrency, () -> handler.shutDown(timeout), timeout);
             terminal.progress(count + " records");
+            if (handler.failures() > 0) {
+                terminal.progress("warning: " + handler.failures() + " of these deliveries have failed. A record that"
+                        + " uses up its deliveries is dropped, unless the group has a dead-letter topic; see: balsa"
+                        + " queue list");
+            }
         }
         return ExitCode.OK;
     }

@@ -289,7 +289,10 @@ public final class QueueWorker implements AutoCloseable {
     private void fail(BalsaException error) {
         update(() -> {
             if (failure == null && !hasEnded()) {
-                LOG.error("The queue worker stops", error);
+                // Only an internal error has a stack trace that helps.
+                LOG.atError()
+                        .setCause("INTERNAL".equals(error.reason()) ? error : null)
+                        .log("The queue worker stops: {}", error.getMessage());
                 failure = error;
             }
             stopping.countDown();

@@ -152,6 +152,14 @@ class ServiceTest {
     }
 
     @Test
+    void resultsOfAnEarlierRunAreRejected() throws Exception {
+        JsonObject report = test(1, "--input=orders=3", "--processed=echo id; cat table", "--faults=crash");
+
+        assertEquals(List.of("survived", "failed"), Control.fieldOfEach(report, "runs", "result"), report::toString);
+        assertContains(report.toString(), "delete the results of earlier runs with --before");
+    }
+
+    @Test
     void commandThatHangsFailsTheRunAndIsKilled() throws Exception {
         JsonObject report = test(1, "--input=orders=9", "--timeout=30s", "--processed=sleep 999 & echo $! > pid; wait");
 

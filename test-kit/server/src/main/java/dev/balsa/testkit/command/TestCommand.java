@@ -252,6 +252,12 @@ public final class TestCommand implements Callable<Integer> {
                     "a service needs records before, during and after a fault",
                     "an --input with at least 3 records, or better 40");
         }
+        if (!id.isEmpty()
+                && !feeds.isEmpty()
+                && feeds.stream().flatMap(input -> input.records().stream()).noneMatch(recordId::isIn)) {
+            terminal.progress("warning: no record of the input has the --id " + id
+                    + ", so their whole keys and values identify them");
+        }
         return new Settings(
                 command,
                 isService,

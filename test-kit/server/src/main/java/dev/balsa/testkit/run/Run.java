@@ -142,6 +142,20 @@ final class Run {
         if (failure.isPresent()) {
             throw ControlException.invalid(failure.get());
         }
+        requireNoEarlierResults();
+    }
+
+    /** The results of an earlier run would hide the records that this one skips. */
+    private void requireNoEarlierResults() {
+        Set<Name> listed = Set.copyOf(Objects.requireNonNullElse(workspace.processedSoFar(), List.of()));
+        if (!listed.isEmpty()
+                && settings.inputs().stream()
+                        .flatMap(input -> input.records().stream())
+                        .flatMap(record -> settings.checks().id().names(record).stream())
+                        .anyMatch(listed::contains)) {
+            throw ControlException.invalid("--processed lists records of the input before the program has got them;"
+                    + " delete the results of earlier runs with --before COMMAND");
+        }
     }
 
     private Duration timeout() {

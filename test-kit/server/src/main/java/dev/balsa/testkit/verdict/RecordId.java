@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+import com.google.protobuf.ByteString;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.testkit.cluster.Topics;
 import dev.balsa.testkit.json.Arguments;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +77,32 @@ public record RecordId(String header, List<String> path) {
                 .toList();
     }
 
+    /** Whether a record of the input has an id in this place. */
+    public boolean isIn(Topics.Input record) {
+        return find(record).isPresent();
+    }
+
+    /** Returns the id of a record of the input, or else its key and value. */
+    public List<Expectations.Name> names(Topics.Input record) {
+        return find(record)
+                .map(Stream::of)
+                .orElseGet(() -> Stream.of(record.key(), record.value())
+                        .filter(Objects::nonNull)
+                        .map(ByteString::toStringUtf8))
+                .map(Expectations.Name::of)
+                .toList();
+    }
+
+    private Optional<String> find(Topics.Input record) {
+        if (!header.isEmpty()) {
+            return record.headers().reversed().stream()
+                    .filter(each -> each.getKey().equals(header))
+                    .findFirst()
+                    .map(each -> each.getValue().toStringUtf8());
+        }
+        return Optional.ofNullable(record.value()).flatMap(value -> findInJson(value.asReadOnlyByteBuffer()));
+    }
+
     private Optional<String> find(BatchRecord record) {
         if (!header.isEmpty()) {
             return record.headers().reversed().stream()
@@ -83,8 +111,11 @@ public record RecordId(String header, List<String> path) {
                     .map(BatchRecord.Header::value)
                     .map(RecordId::text);
         }
-        ByteBuffer value = record.value();
-        if (path.isEmpty() || value == null) {
+        return Optional.ofNullable(record.value()).flatMap(this::findInJson);
+    }
+
+    private Optional<String> findInJson(ByteBuffer value) {
+        if (path.isEmpty()) {
             return Optional.empty();
         }
         Optional<JsonElement> element;
