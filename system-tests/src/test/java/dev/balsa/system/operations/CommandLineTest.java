@@ -195,7 +195,9 @@ class CommandLineTest {
         assertEquals("3", field(json("queue receive workers jobs -n 1"), "value"));
         assertEquals("4\n", text("queue receive workers jobs -n 1 --ack reject"));
         // Its output is that of the command.
-        text("queue work workers jobs --wait 3s --concurrency 2 grep 7");
+        CommandResult failing = run("queue work workers jobs --wait 3s --concurrency 2 grep 7");
+        assertEquals(ExitCode.OK, failing.exitCode(), failing::toString);
+        contains(failing.errors(), "of these deliveries have failed");
         markTested("queue work");
         contains(json("queue describe workers"), "\"accepted\":1,\"dead_lettered\":3,");
         contains(text("consume failed --from earliest --until-end --format %h"), "exit code 1");
