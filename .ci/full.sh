@@ -10,11 +10,12 @@ declare -A test_packages=(
   [durability-tests]='system/durability system/group system/backup'
   [disaster-tests]='system/disaster'
   [operations-tests]='system/operations'
+  [memory-tests]='system/memory'
   [harness-tests]='system/harness chaos/disk chaos/lab chaos/net'
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
+  memory-tests other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
