@@ -278,15 +278,22 @@ class SmallModeTest {
                 }
             }
         }
-        eventually("every producer has a response, or was disconnected")
-                .until(() -> producers.stream()
-                        .allMatch(each -> each.receivedBytes() > 0 || each.hasEndedCall() || !each.isOpen()));
-        Map<String, Long> outcomes = producers.stream()
-                .collect(Collectors.groupingBy(
-                        each -> each.receivedBytes() > 0 ? "served" : each.hasEndedCall() ? "rejected" : "disconnected",
-                        Collectors.counting()));
+        Map<String, Long> outcomes = eventually("every producer has a response, or was disconnected")
+                .until(
+                        () -> producers.stream()
+                                .collect(Collectors.groupingBy(SmallModeTest::outcome, Collectors.counting())),
+                        counts -> !counts.containsKey("waiting"));
         System.out.println(outcomes);
         assertTrue(outcomes.containsKey("served"), outcomes::toString);
+    }
+
+    private static String outcome(RawConnection producer) {
+        if (producer.receivedBytes() > 0) {
+            return "served";
+        } else if (producer.hasEndedCall()) {
+            return "rejected";
+        }
+        return producer.isOpen() ? "waiting" : "disconnected";
     }
 
     private void sendLargestRequests() throws Exception {
