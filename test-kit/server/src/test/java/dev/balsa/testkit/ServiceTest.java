@@ -33,7 +33,10 @@ class ServiceTest {
 
     private List<String> program = java(Billing.class, "table");
 
-    /** Appends each order to the file in its first argument, and exits if a commit fails. A second limits its commits. */
+    /**
+     * Appends each order to the file in its first argument, and exits if a commit fails. A second argument limits the
+     * number of its commits.
+     */
     static final class Billing {
         public static void main(String[] arguments) throws IOException {
             var addresses = new TestKit.Addresses(System.getenv("KAFKA_BOOTSTRAP_SERVERS"), "", "");
