@@ -281,7 +281,9 @@ final class ModelGroup {
                 int size = random.nextInt(6) == 0 ? random.nextInt(14_000) : random.nextInt(700);
                 // Around and above the size of a journal file.
                 size += size % 400 == 0 ? 50_000 + random.nextInt(60_000) : 0;
-                yield TestEntries.data(index, term, nextOffset, 1 + random.nextInt(3), 1000 + index, size, random);
+                yield size % 16 == 1
+                        ? TestEntries.sparse(index, term, nextOffset, 1000 + index, random)
+                        : TestEntries.data(index, term, nextOffset, 1 + random.nextInt(3), 1000 + index, size, random);
             }
         };
     }

@@ -579,7 +579,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 if (entry.kind() == EntryKind.CONFIGURATION) {
                     isMember = group.status().configuration().isMember(self);
                 }
-                recordBytes += EntryFrame.recordCount(entry) > 0 ? entry.sizeBytes() : 0;
+                recordBytes += EntryFrame.offsetCount(entry) > 0 ? entry.sizeBytes() : 0;
             }
             publish();
             produces.afterCommit();

@@ -243,7 +243,7 @@ public final class ReplicaFixture {
     /** The base offset of each data entry. */
     public static List<Long> baseOffsets(List<Entry> entries) {
         return entries.stream()
-                .filter(entry -> EntryFrame.recordCount(entry) > 0)
+                .filter(entry -> EntryFrame.offsetCount(entry) > 0)
                 .map(EntryFrame::baseOffset)
                 .toList();
     }

@@ -234,15 +234,23 @@ final class DumpCommand implements Callable<Integer> {
 
     private void entry(Entry stored, long position) {
         EntryHeader entry = EntryFrame.header(stored);
+        int recordCount = EntryFrame.recordCount(stored);
         print(
                 "entry",
                 Json.object(
                         Json.of("kind", EntryKindNames.of(entry.kind())),
                         entry,
-                        Json.of("position", position, "marker", MarkerPayload.decode(stored))),
+                        Json.of(
+                                "record_count",
+                                recordCount,
+                                "position",
+                                position,
+                                "marker",
+                                MarkerPayload.decode(stored))),
                 "    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
                         + EntryKindNames.of(entry.kind()) + " offset " + entry.baseOffset() + " records "
-                        + entry.recordCount()
+                        + recordCount
+                        + (recordCount < entry.offsetCount() ? " in " + entry.offsetCount() + " offsets" : "")
                         + " bytes "
                         + entry.lengthBytes() + " appended " + entry.appendTimeMs()
                         + marker(MarkerPayload.decode(stored)));

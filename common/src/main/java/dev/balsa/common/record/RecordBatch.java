@@ -20,6 +20,9 @@ public final class RecordBatch {
     /** The largest batch that any broker accepts. */
     public static final int MAX_BYTES = 64 << 20;
 
+    /** The size of the largest offset range of a batch. */
+    public static final int MAX_OFFSETS = Integer.MAX_VALUE;
+
     /** The timestamp of a record that has none. */
     public static final long NO_TIMESTAMP = -1;
 
@@ -95,14 +98,19 @@ public final class RecordBatch {
         return bytes.getLong(BatchLayout.BASE_OFFSET);
     }
 
-    /** Offset of the last record. */
+    /** The last offset of the batch. In a compacted or mirrored batch, it may have no record. */
     public long lastOffset() {
         return baseOffset() + lastOffsetDelta();
     }
 
-    /** The offset after the last record. */
+    /** The offset after the batch. */
     public long nextOffset() {
         return lastOffset() + 1;
+    }
+
+    /** Size of the offset range. A sparse batch, which compaction or a mirror has made, has fewer records. */
+    public int offsetCount() {
+        return lastOffsetDelta() + 1;
     }
 
     public int lastOffsetDelta() {
@@ -229,22 +237,44 @@ public final class RecordBatch {
      * @throws InvalidBatchException {@code ATTRIBUTES}, {@code COUNT} or {@code PRODUCER}
      */
     public void verifyHeader() throws InvalidBatchException {
-        verifyCount(compressionType());
+        verifyCount(/* minRecords= */ 1);
+        if (recordCount() != offsetCount()) {
+            throw countMismatch();
+        }
         verifyProducer();
     }
 
-    private void verifyCount(CompressionType codec) throws InvalidBatchException {
+    /**
+     * Like {@link #verifyHeader}, for a batch of a mirror: it has no producer id, and any of its offsets may lack a
+     * record. A batch without records has no payload, codec or timestamp.
+     */
+    public void verifySparseHeader() throws InvalidBatchException {
+        verifyCount(/* minRecords= */ 0);
+        if (offsetCount() < Math.max(1, recordCount())) {
+            throw countMismatch();
+        }
+        if (recordCount() == 0 && (sizeBytes() > HEADER_BYTES || isCompressed() || maxTimestampMs() != NO_TIMESTAMP)) {
+            throw new InvalidBatchException(Problem.COUNT, "a batch without records has a payload, codec or timestamp");
+        }
+        if (hasProducerId() || isTransactional()) {
+            throw new InvalidBatchException(Problem.PRODUCER, "a mirrored batch has a producer id or is transactional");
+        }
+    }
+
+    private void verifyCount(int minRecords) throws InvalidBatchException {
         int count = recordCount();
         // The decompressed size is unknown here, so check against the maximum that a reader accepts.
-        int availableBytes = codec == CompressionType.NONE ? sizeBytes() - HEADER_BYTES : MAX_PAYLOAD_BYTES;
-        if (count < 1 || count > availableBytes / BatchLayout.MIN_RECORD_BYTES) {
+        int availableBytes = compressionType() == CompressionType.NONE ? sizeBytes() - HEADER_BYTES : MAX_PAYLOAD_BYTES;
+        if (count < minRecords || count > availableBytes / BatchLayout.MIN_RECORD_BYTES) {
             throw new InvalidBatchException(
                     Problem.COUNT, "a batch of " + sizeBytes() + " bytes cannot hold " + count + " records");
         }
-        if (lastOffsetDelta() != count - 1) {
-            throw new InvalidBatchException(
-                    Problem.COUNT, "last offset delta " + lastOffsetDelta() + " does not match " + count + " records");
-        }
+    }
+
+    private InvalidBatchException countMismatch() {
+        return new InvalidBatchException(
+                Problem.COUNT,
+                "last offset delta " + lastOffsetDelta() + " does not match " + recordCount() + " records");
     }
 
     private void verifyProducer() throws InvalidBatchException {

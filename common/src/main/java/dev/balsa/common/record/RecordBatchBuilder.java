@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +21,10 @@ public final class RecordBatchBuilder {
     private byte[] bytes;
     private int sizeBytes = RecordBatch.HEADER_BYTES;
     private int recordCount;
-    private long baseTimestampMs;
-    private long maxTimestampMs;
+    private int offsetCount;
+    private long baseTimestampMs = RecordBatch.NO_TIMESTAMP;
+    private long maxTimestampMs = RecordBatch.NO_TIMESTAMP;
+    private OptionalLong logAppendTimeMs = OptionalLong.empty();
     private CompressionType codec = CompressionType.NONE;
     private boolean compressed;
     private boolean closed;
@@ -45,9 +48,35 @@ public final class RecordBatchBuilder {
         return recordCount;
     }
 
-    /** Largest timestamp so far, in epoch milliseconds; 0 without records. */
+    /** Size of the offset range so far, which is the offset delta of the next record. */
+    public int offsetCount() {
+        return offsetCount;
+    }
+
+    /** Largest timestamp so far, in epoch milliseconds; at least {@link RecordBatch#NO_TIMESTAMP}. */
     public long maxTimestampMs() {
         return maxTimestampMs;
+    }
+
+    /**
+     * Leaves the offsets before this delta without records, which makes the batch sparse. The next record gets the
+     * delta; if none follows, the batch ends before it. Only a mirror may write a sparse batch.
+     *
+     * @throws IllegalArgumentException if the delta is below {@link #offsetCount}
+     */
+    public void skipTo(int offsetDelta) {
+        requireOpen();
+        if (offsetDelta < offsetCount) {
+            throw new IllegalArgumentException(
+                    "offset delta " + offsetDelta + " is among the " + offsetCount + " that the batch already covers");
+        }
+        offsetCount = offsetDelta;
+    }
+
+    /** Gives all records this LogAppendTime, in epoch milliseconds. Has no effect on a batch without records. */
+    public void useLogAppendTime(long timestampMs) {
+        requireOpen();
+        logAppendTimeMs = OptionalLong.of(timestampMs);
     }
 
     /** Size of the batch, without compression, if this record were appended. May be larger than a batch can be. */
@@ -60,11 +89,11 @@ public final class RecordBatchBuilder {
     /**
      * Appends a record at the next offset. The buffers are read from position to limit and left as they are.
      *
-     * @param timestampMs milliseconds since 1970, not negative
+     * @param timestampMs milliseconds since 1970, or {@link RecordBatch#NO_TIMESTAMP}
      * @param key null if the record has none
      * @param value null for a tombstone
-     * @throws IllegalArgumentException if the timestamp is negative, or the batch would outgrow {@link
-     *     RecordBatch#MAX_PAYLOAD_BYTES}
+     * @throws IllegalArgumentException if the batch would outgrow {@link RecordBatch#MAX_PAYLOAD_BYTES} or {@link
+     *     RecordBatch#MAX_OFFSETS}
      */
     public void append(long timestampMs, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<Header> headers) {
         begin(
@@ -102,8 +131,8 @@ public final class RecordBatchBuilder {
         if (compressed) {
             throw new IllegalStateException("the batch is already compressed");
         }
-        if (timestampMs < 0) {
-            throw new IllegalArgumentException("timestamp " + timestampMs + " is negative");
+        if (offsetCount == RecordBatch.MAX_OFFSETS) {
+            throw new IllegalArgumentException("a batch covers at most " + RecordBatch.MAX_OFFSETS + " offsets");
         }
         long newSizeBytes = sizeBytes + Varints.sizeBytes(bodyBytes) + bodyBytes;
         if (newSizeBytes - RecordBatch.HEADER_BYTES > RecordBatch.MAX_PAYLOAD_BYTES) {
@@ -117,7 +146,7 @@ public final class RecordBatchBuilder {
         int at = Varints.put(bytes, sizeBytes, (int) bodyBytes);
         bytes[at++] = 0;
         at = Varints.put(bytes, at, timestampMs - baseTimestampMs);
-        sizeBytes = Varints.put(bytes, at, recordCount);
+        sizeBytes = Varints.put(bytes, at, offsetCount);
     }
 
     private void end(long timestampMs, List<Header> headers) {
@@ -127,6 +156,7 @@ public final class RecordBatchBuilder {
             putBytes(header.value());
         }
         recordCount++;
+        offsetCount++;
         maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
     }
 
@@ -134,15 +164,18 @@ public final class RecordBatchBuilder {
      * Compresses the records, after which none can be appended. This is the expensive part of closing a batch and may
      * be handed to another thread. The records stay uncompressed if compression does not shrink them.
      *
-     * @throws IllegalStateException if the batch is empty or already compressed
+     * @throws IllegalStateException if the batch covers no offset or is already compressed
      */
     public void compress(PayloadCompressor compressor) throws IOException {
         requireOpen();
-        if (compressed || recordCount == 0) {
+        if (compressed || offsetCount == 0) {
             throw new IllegalStateException(
                     compressed ? "the batch is already compressed" : "a batch needs at least one record");
         }
         compressed = true;
+        if (recordCount == 0) {
+            return;
+        }
         int payloadBytes = sizeBytes - RecordBatch.HEADER_BYTES;
         CompressedOutput target = new CompressedOutput(RecordBatch.HEADER_BYTES + payloadBytes / 2);
         compressor.compress(bytes, RecordBatch.HEADER_BYTES, payloadBytes, target);
@@ -163,23 +196,29 @@ public final class RecordBatchBuilder {
      * Closes the batch.
      *
      * @return the batch from position to limit, backed by an array; {@link BatchStamp} may change it
-     * @throws IllegalStateException without records, or if called twice
+     * @throws IllegalStateException if the batch covers no offset, or if called twice
+     * @throws IllegalArgumentException for a sparse batch with a producer id, whose sequences would have gaps
      */
     public ByteBuffer build(ProducerStamp producer) {
         requireOpen();
-        if (recordCount == 0) {
+        if (offsetCount == 0) {
             throw new IllegalStateException("a batch needs at least one record");
         }
+        if (recordCount < offsetCount && producer.producerId() >= 0) {
+            throw new IllegalArgumentException("a sparse batch cannot have a producer id");
+        }
         closed = true;
+        boolean hasLogAppendTime = logAppendTimeMs.isPresent() && recordCount > 0;
         ByteBuffer batch = ByteBuffer.wrap(bytes, 0, sizeBytes);
         batch.putLong(BatchLayout.BASE_OFFSET, 0);
         batch.putInt(BatchLayout.BATCH_LENGTH, sizeBytes - BatchLayout.LENGTH_OVERHEAD);
         batch.putInt(BatchLayout.LEADER_EPOCH, NO_LEADER_EPOCH);
         batch.put(BatchLayout.MAGIC, BatchLayout.MAGIC_V2);
-        batch.putShort(BatchLayout.ATTRIBUTES, (short) codec.id());
-        batch.putInt(BatchLayout.LAST_OFFSET_DELTA, recordCount - 1);
+        batch.putShort(BatchLayout.ATTRIBUTES, (short)
+                (codec.id() | (hasLogAppendTime ? BatchLayout.LOG_APPEND_TIME_BIT : 0)));
+        batch.putInt(BatchLayout.LAST_OFFSET_DELTA, offsetCount - 1);
         batch.putLong(BatchLayout.BASE_TIMESTAMP, baseTimestampMs);
-        batch.putLong(BatchLayout.MAX_TIMESTAMP, maxTimestampMs);
+        batch.putLong(BatchLayout.MAX_TIMESTAMP, hasLogAppendTime ? logAppendTimeMs.getAsLong() : maxTimestampMs);
         batch.putInt(BatchLayout.RECORD_COUNT, recordCount);
         BatchStamp.producer(batch, producer);
         return batch;
@@ -194,7 +233,7 @@ public final class RecordBatchBuilder {
     /** A length of -1 means null. */
     private long bodySizeBytes(long timestampMs, int keyBytes, int valueBytes, List<Header> headers) {
         long timestampDelta = recordCount == 0 ? 0 : timestampMs - baseTimestampMs;
-        long total = 1L + Varints.sizeBytes(timestampDelta) + Varints.sizeBytes(recordCount);
+        long total = 1L + Varints.sizeBytes(timestampDelta) + Varints.sizeBytes(offsetCount);
         total += fieldSizeBytes(keyBytes) + fieldSizeBytes(valueBytes) + Varints.sizeBytes(headers.size());
         for (Header header : headers) {
             total += fieldSizeBytes(header.key().getBytes(StandardCharsets.UTF_8).length);

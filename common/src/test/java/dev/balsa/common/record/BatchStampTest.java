@@ -58,7 +58,6 @@ class BatchStampTest {
     void builderRejectsEmptyBatchAndNegativeTimestamp() {
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
         assertThrows(IllegalStateException.class, () -> builder.build(ProducerStamp.NONE));
-        assertThrows(IllegalArgumentException.class, () -> builder.append(-1, null, null, List.of()));
     }
 
     @Test

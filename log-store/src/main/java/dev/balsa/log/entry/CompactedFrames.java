@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * The frames of compacted files and of their transfer between brokers. They are data entry frames whose batch may have
- * lost records: the header's record count is the size of the batch's offset range.
+ * lost records, but keeps its offset range.
  */
 public final class CompactedFrames {
     private CompactedFrames() {}
@@ -33,7 +33,7 @@ public final class CompactedFrames {
                         header.term(),
                         header.kind(),
                         header.baseOffset(),
-                        header.recordCount(),
+                        header.offsetCount(),
                         checksum,
                         header.appendTimeMs(),
                         maxTimestampMs),
@@ -50,7 +50,7 @@ public final class CompactedFrames {
                         header.term(),
                         header.kind(),
                         header.baseOffset(),
-                        header.recordCount(),
+                        header.offsetCount(),
                         header.payloadChecksum(),
                         header.appendTimeMs(),
                         header.maxTimestampMs(),
@@ -79,7 +79,7 @@ public final class CompactedFrames {
             if (header.kind() != EntryKind.DATA || header.baseOffset() < nextOffset) {
                 throw new CorruptEntryException("entry " + header.index() + " is out of place");
             }
-            EntryFrame.verifyCompactedPayload(header, bytes, at);
+            EntryFrame.verifyPayload(header, in, at);
             entries.add(new StoredEntry(
                     header, in.slice(at + EntryFrame.HEADER_BYTES, header.lengthBytes() - EntryFrame.HEADER_BYTES)));
             nextOffset = header.nextOffset();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *  8 index u64            from 1
  * 16 term u32             from 1
  * 20 kind u8, 21 format version u8 (1), 22 flags u16 (only in compacted files)
- * 24 baseOffset u64       of the first record; for control entries the offset the next record will get
- * 32 recordCount u32      0 for control entries
+ * 24 baseOffset u64       first of the range; for control entries the offset the next record will get
+ * 32 offsetCount u32      size of the offset range, which a sparse batch does not fill; 0 for control entries
  * 36 payloadChecksum u32  CRC32C, DATA: over payload bytes 21 to the end, which is the batch's own CRC;
  *                         else over all of it
  * 40 appendTimeMs i64     stamped by the leader, decreasing only after a wrong clock
@@ -56,7 +56,7 @@ public final class EntryFrame {
     static final int VERSION_AT = 21;
     static final int FLAGS_AT = 22;
     static final int BASE_OFFSET_AT = 24;
-    static final int RECORD_COUNT_AT = 32;
+    static final int OFFSET_COUNT_AT = 32;
     static final int PAYLOAD_CHECKSUM_AT = 36;
     static final int APPEND_TIME_AT = 40;
     static final int MAX_TIMESTAMP_AT = 48;
@@ -88,13 +88,13 @@ public final class EntryFrame {
      * which its CRC does not cover. The CRC is reused, so the caller must have verified it.
      *
      * @param batch exactly one batch from position to limit; its position is unchanged
-     * @throws IllegalArgumentException if the batch's length, magic or record count is inconsistent
+     * @throws IllegalArgumentException if the batch's length, magic or offset range is inconsistent
      */
     public static Entry data(
             long index,
             int term,
             long baseOffset,
-            int recordCount,
+            int offsetCount,
             long appendTimeMs,
             long maxTimestampMs,
             ByteBuffer batch) {
@@ -108,16 +108,16 @@ public final class EntryFrame {
         INT.set(frame, HEADER_BYTES + BATCH_EPOCH_AT, term);
         int crc = (int) INT.get(frame, HEADER_BYTES + BATCH_CRC_AT);
         EntryHeader header = new EntryHeader(
-                frame.length, index, term, EntryKind.DATA, baseOffset, recordCount, crc, appendTimeMs, maxTimestampMs);
+                frame.length, index, term, EntryKind.DATA, baseOffset, offsetCount, crc, appendTimeMs, maxTimestampMs);
         putHeader(frame, header);
-        String mismatch = batchMismatch(header, ByteBuffer.wrap(frame), HEADER_BYTES, recordCount);
+        String mismatch = batchMismatch(header, ByteBuffer.wrap(frame), HEADER_BYTES);
         if (mismatch != null) {
             throw new IllegalArgumentException("batch for entry " + index + ": " + mismatch);
         }
         return new Entry(index, term, EntryKind.DATA, frame, null);
     }
 
-    /** Encodes a data entry whose batch has no records, and stands for {@code count} offsets whose records are lost. */
+    /** Encodes a data entry whose batch has no records, and covers {@code count} offsets. */
     public static Entry gap(long index, int term, long baseOffset, int count, long appendTimeMs) {
         ByteBuffer batch = ByteBuffer.allocate(BATCH_HEADER_BYTES)
                 .putInt(BATCH_LENGTH_AT, BATCH_HEADER_BYTES - BATCH_LENGTH_EXCLUDES)
@@ -184,7 +184,7 @@ public final class EntryFrame {
                 entry.term(),
                 entry.kind(),
                 baseOffset(entry),
-                recordCount(entry),
+                offsetCount(entry),
                 (int) INT.get(entry.frame(), PAYLOAD_CHECKSUM_AT),
                 appendTimeMs(entry),
                 maxTimestampMs(entry));
@@ -194,13 +194,18 @@ public final class EntryFrame {
         return (long) LONG.get(entry.frame(), BASE_OFFSET_AT);
     }
 
-    /** The offset after the entry's last record. */
+    /** The offset after the entry's range. */
     public static long nextOffset(Entry entry) {
-        return baseOffset(entry) + recordCount(entry);
+        return baseOffset(entry) + offsetCount(entry);
     }
 
+    public static int offsetCount(Entry entry) {
+        return (int) INT.get(entry.frame(), OFFSET_COUNT_AT);
+    }
+
+    /** The number of records: 0 for a control entry, and below {@link #offsetCount} for a sparse batch. */
     public static int recordCount(Entry entry) {
-        return (int) INT.get(entry.frame(), RECORD_COUNT_AT);
+        return entry.kind() == EntryKind.DATA ? (int) INT.get(entry.frame(), HEADER_BYTES + BATCH_RECORD_COUNT_AT) : 0;
     }
 
     public static long appendTimeMs(Entry entry) {
@@ -231,22 +236,12 @@ public final class EntryFrame {
      * @param frameAt where in the array the frame begins
      */
     public static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt) throws CorruptEntryException {
-        verifyPayload(header, bytes, frameAt, header.recordCount());
-    }
-
-    /** Like {@link #verifyPayload}, for a batch from which compaction may have removed all records but one. */
-    static void verifyCompactedPayload(EntryHeader header, byte[] bytes, int frameAt) throws CorruptEntryException {
-        verifyPayload(header, ByteBuffer.wrap(bytes), frameAt, 1);
-    }
-
-    private static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt, int minRecords)
-            throws CorruptEntryException {
         boolean data = header.kind() == EntryKind.DATA;
         int from = data ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
         if (checksum(bytes, frameAt + from, header.lengthBytes() - from) != header.payloadChecksum()) {
             throw new CorruptEntryException("payload of entry " + header.index() + " does not match its checksum");
         }
-        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES, minRecords) : null;
+        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES) : null;
         if (mismatch != null) {
             throw new CorruptEntryException("batch of entry " + header.index() + ": " + mismatch);
         }
@@ -270,7 +265,7 @@ public final class EntryFrame {
         frame[VERSION_AT] = FORMAT_VERSION;
         frame[FLAGS_AT + 1] = (byte) (header.isAborted() ? ABORTED : 0);
         LONG.set(frame, BASE_OFFSET_AT, header.baseOffset());
-        INT.set(frame, RECORD_COUNT_AT, header.recordCount());
+        INT.set(frame, OFFSET_COUNT_AT, header.offsetCount());
         INT.set(frame, PAYLOAD_CHECKSUM_AT, header.payloadChecksum());
         LONG.set(frame, APPEND_TIME_AT, header.appendTimeMs());
         LONG.set(frame, MAX_TIMESTAMP_AT, header.maxTimestampMs());
@@ -286,7 +281,7 @@ public final class EntryFrame {
     }
 
     /** Describes how the batch at {@code at} contradicts the entry header, or returns null. */
-    private static @Nullable String batchMismatch(EntryHeader header, ByteBuffer bytes, int at, int minRecords) {
+    private static @Nullable String batchMismatch(EntryHeader header, ByteBuffer bytes, int at) {
         int payloadBytes = header.lengthBytes() - HEADER_BYTES;
         int batchLength = bytes.getInt(at + BATCH_LENGTH_AT);
         if (batchLength != payloadBytes - BATCH_LENGTH_EXCLUDES) {
@@ -304,12 +299,10 @@ public final class EntryFrame {
         if (baseOffset != header.baseOffset() || epoch != header.term()) {
             return "has base offset " + baseOffset + " and leader epoch " + epoch + ", not those of the entry's header";
         }
-        int claimed = header.recordCount();
+        int claimed = header.offsetCount();
         int records = bytes.getInt(at + BATCH_RECORD_COUNT_AT);
         int lastOffsetDelta = bytes.getInt(at + BATCH_LAST_OFFSET_DELTA_AT);
-        if ((header.isGap() ? records != 0 : records < minRecords)
-                || records > claimed
-                || lastOffsetDelta != claimed - 1) {
+        if ((header.isGap() ? records != 0 : records < 1) || records > claimed || lastOffsetDelta != claimed - 1) {
             return "has " + records + " records up to offset delta " + lastOffsetDelta + ", its entry's header claims "
                     + claimed;
         }

@@ -10,6 +10,7 @@ import java.util.zip.CRC32C;
  * corrupt, so scans and lookups need not read payloads.
  *
  * @param lengthBytes size of the frame, including the header
+ * @param offsetCount size of the offset range, 0 for a control entry; a sparse batch has fewer records
  * @param payloadChecksum CRC32C of the payload; for DATA, from byte 21 on (the batch's own CRC)
  * @param isAborted only in a compacted file: the batch belongs to an aborted transaction
  */
@@ -19,7 +20,7 @@ public record EntryHeader(
         int term,
         EntryKind kind,
         long baseOffset,
-        int recordCount,
+        int offsetCount,
         int payloadChecksum,
         long appendTimeMs,
         long maxTimestampMs,
@@ -32,7 +33,7 @@ public record EntryHeader(
             int term,
             EntryKind kind,
             long baseOffset,
-            int recordCount,
+            int offsetCount,
             int payloadChecksum,
             long appendTimeMs,
             long maxTimestampMs) {
@@ -42,7 +43,7 @@ public record EntryHeader(
                 term,
                 kind,
                 baseOffset,
-                recordCount,
+                offsetCount,
                 payloadChecksum,
                 appendTimeMs,
                 maxTimestampMs,
@@ -69,7 +70,7 @@ public record EntryHeader(
                 in.getInt(at + EntryFrame.TERM_AT),
                 kind(in.get(at + EntryFrame.KIND_AT)),
                 in.getLong(at + EntryFrame.BASE_OFFSET_AT),
-                in.getInt(at + EntryFrame.RECORD_COUNT_AT),
+                in.getInt(at + EntryFrame.OFFSET_COUNT_AT),
                 in.getInt(at + EntryFrame.PAYLOAD_CHECKSUM_AT),
                 in.getLong(at + EntryFrame.APPEND_TIME_AT),
                 in.getLong(at + EntryFrame.MAX_TIMESTAMP_AT),
@@ -102,10 +103,10 @@ public record EntryHeader(
     }
 
     public long nextOffset() {
-        return baseOffset + recordCount;
+        return baseOffset + offsetCount;
     }
 
-    /** Whether it is a {@linkplain EntryFrame#gap gap}, which readers skip. */
+    /** Whether it is a batch without records, which a mirror or a partial restore has written. Readers skip it. */
     public boolean isGap() {
         return kind == EntryKind.DATA && lengthBytes == EntryFrame.HEADER_BYTES + EntryFrame.BATCH_HEADER_BYTES;
     }
@@ -119,10 +120,10 @@ public record EntryHeader(
         if (index < 1 || term < 1) {
             throw new CorruptEntryException("entry claims index " + index + " and term " + term);
         }
-        if (data ? recordCount < 1 : recordCount != 0) {
-            throw new CorruptEntryException(kind + " entry " + index + " claims " + recordCount + " records");
+        if (data ? offsetCount < 1 : offsetCount != 0) {
+            throw new CorruptEntryException(kind + " entry " + index + " claims " + offsetCount + " offsets");
         }
-        if (baseOffset < 0 || baseOffset > Long.MAX_VALUE - recordCount) {
+        if (baseOffset < 0 || baseOffset > Long.MAX_VALUE - offsetCount) {
             throw new CorruptEntryException("entry " + index + " claims base offset " + baseOffset);
         }
         if (!data && isAborted) {

@@ -34,7 +34,7 @@ record RollPolicy(long position, int lastKind, boolean holdsRecord, long segment
         return new RollPolicy(
                 position + entry.sizeBytes(),
                 entry.kind().code(),
-                holdsRecord || EntryFrame.recordCount(entry) > 0,
+                holdsRecord || EntryFrame.offsetCount(entry) > 0,
                 newBytes > 0 ? newBytes : segmentBytes);
     }
 }

@@ -40,7 +40,7 @@ class EntryFrameTest {
         assertArrayEquals(encoded.frame(), decoded.frame());
         assertEquals(77, EntryFrame.baseOffset(decoded));
         assertEquals(80, EntryFrame.nextOffset(decoded));
-        assertEquals(3, EntryFrame.recordCount(decoded));
+        assertEquals(3, EntryFrame.offsetCount(decoded));
         assertEquals(6_000, EntryFrame.appendTimeMs(decoded));
         assertEquals(5_000, EntryFrame.maxTimestampMs(decoded));
         ByteBuffer payload = EntryFrame.payload(decoded);
@@ -62,7 +62,7 @@ class EntryFrameTest {
         assertSame(encoded.frame(), decoded.frame());
         assertEquals(40, EntryFrame.baseOffset(decoded));
         assertEquals(40, EntryFrame.nextOffset(decoded));
-        assertEquals(0, EntryFrame.recordCount(decoded));
+        assertEquals(0, EntryFrame.offsetCount(decoded));
         assertEquals(-1, EntryFrame.maxTimestampMs(decoded));
     }
 
@@ -164,9 +164,9 @@ class EntryFrameTest {
                 new Forgery(data, EntryFrame.BASE_OFFSET_AT, 9, 8),
                 new Forgery(data, EntryFrame.BASE_OFFSET_AT, Long.MAX_VALUE, 8),
                 new Forgery(data, EntryFrame.TERM_AT, 3, 4),
-                new Forgery(data, EntryFrame.RECORD_COUNT_AT, 3, 4),
-                new Forgery(data, EntryFrame.RECORD_COUNT_AT, 0, 4),
-                new Forgery(noop, EntryFrame.RECORD_COUNT_AT, 1, 4),
+                new Forgery(data, EntryFrame.OFFSET_COUNT_AT, 3, 4),
+                new Forgery(data, EntryFrame.OFFSET_COUNT_AT, 0, 4),
+                new Forgery(noop, EntryFrame.OFFSET_COUNT_AT, 1, 4),
                 new Forgery(noop, EntryFrame.MAX_TIMESTAMP_AT, 1, 8),
                 new Forgery(data, EntryFrame.PAYLOAD_CHECKSUM_AT, 1, 4));
         for (Forgery forgery : forgeries) {

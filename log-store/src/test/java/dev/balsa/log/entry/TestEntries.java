@@ -29,7 +29,7 @@ public final class TestEntries {
                     header.index(),
                     header.term(),
                     header.baseOffset(),
-                    header.recordCount(),
+                    header.offsetCount(),
                     header.appendTimeMs(),
                     header.maxTimestampMs(),
                     stored.payload());
@@ -44,13 +44,13 @@ public final class TestEntries {
     public static ByteBuffer batch(int recordCount, long maxTimestampMs, int bodyBytes, RandomGenerator random) {
         byte[] body = new byte[bodyBytes];
         random.nextBytes(body);
-        return batch(recordCount, maxTimestampMs, body);
+        return batch(recordCount, recordCount, maxTimestampMs, body);
     }
 
-    private static ByteBuffer batch(int recordCount, long maxTimestampMs, byte[] body) {
+    private static ByteBuffer batch(int offsetCount, int recordCount, long maxTimestampMs, byte[] body) {
         ByteBuffer batch = ByteBuffer.allocate(EntryFrame.BATCH_HEADER_BYTES + body.length);
         batch.putInt(8, batch.capacity() - 12).put(16, (byte) 2);
-        batch.putInt(23, recordCount - 1).putLong(27, maxTimestampMs).putLong(35, maxTimestampMs);
+        batch.putInt(23, offsetCount - 1).putLong(27, maxTimestampMs).putLong(35, maxTimestampMs);
         batch.putLong(43, -1).putShort(51, (short) -1).putInt(53, -1).putInt(57, recordCount);
         batch.put(EntryFrame.BATCH_HEADER_BYTES, body);
         CRC32C crc = new CRC32C();
@@ -70,9 +70,20 @@ public final class TestEntries {
         return EntryFrame.data(index, term, baseOffset, recordCount, timestampMs, timestampMs, batch);
     }
 
+    /** A data entry with fewer records than offsets, or none. One in three covers the largest range. */
+    public static Entry sparse(long index, int term, long baseOffset, long timestampMs, RandomGenerator random) {
+        int offsetCount = random.nextInt(3) == 0 ? Integer.MAX_VALUE : 3 + random.nextInt(20);
+        int recordCount = random.nextInt(3);
+        if (recordCount == 0) {
+            return EntryFrame.gap(index, term, baseOffset, offsetCount, timestampMs);
+        }
+        ByteBuffer batch = batch(offsetCount, recordCount, timestampMs, new byte[7 * recordCount]);
+        return EntryFrame.data(index, term, baseOffset, offsetCount, timestampMs, timestampMs, batch);
+    }
+
     /** A data entry with one record's worth of the given bytes. */
     public static Entry dataAround(long index, int term, long baseOffset, byte[] body) {
-        return EntryFrame.data(index, term, baseOffset, 1, 5, 5, batch(1, 5, body));
+        return EntryFrame.data(index, term, baseOffset, 1, 5, 5, batch(1, 1, 5, body));
     }
 
     public static Entry noop(long index, int term, long nextOffset) {

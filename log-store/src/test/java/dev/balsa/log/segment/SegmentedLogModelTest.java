@@ -93,8 +93,14 @@ class SegmentedLogModelTest {
         Scenario(SegmentSettings settings, int count, SplittableRandom random) throws IOException {
             this.settings = settings;
             this.losesDerivedFiles = random.nextBoolean();
+            boolean isSparse = random.nextBoolean();
             for (int i = 0; i < count; i++) {
                 Entry last = entries.isEmpty() ? null : entries.getLast();
+                if (last != null && isSparse && random.nextInt(3) == 0) {
+                    entries.add(
+                            TestEntries.sparse(i + 1L, last.term(), EntryFrame.nextOffset(last), 5_000 + i, random));
+                    continue;
+                }
                 entries.add(TestEntries.next(
                         i + 1L,
                         last == null ? 0 : last.term(),
@@ -278,7 +284,7 @@ class SegmentedLogModelTest {
             }
             long next = log.end().nextOffset();
             if (next > 0) {
-                long offset = random.nextLong(next);
+                long offset = Math.min(next - 1, randomOffset());
                 List<Entry> read = TestEntries.copies(log.readFromOffset(offset, random.nextInt(3_000)));
                 Entry first = read.getFirst();
                 assertTrue(
@@ -287,8 +293,14 @@ class SegmentedLogModelTest {
                 checkFrom(first.index(), read);
             }
             long timestamp = 4_900 + random.nextInt(entries.size() + 200);
-            long from = random.nextLong(log.end().nextOffset() + 1);
+            long from = Math.min(next, randomOffset());
             assertEquals(expectedOffset(timestamp, from), log.offsetForTimestamp(timestamp, from), name);
+        }
+
+        /** Chooses an entry first, since a few sparse ones have almost all offsets. */
+        private long randomOffset() {
+            Entry entry = entries.get(random.nextInt(Math.max(1, (int) log.end().lastIndex())));
+            return random.nextLong(EntryFrame.baseOffset(entry), EntryFrame.nextOffset(entry) + 1);
         }
 
         private void checkEverything() throws IOException {

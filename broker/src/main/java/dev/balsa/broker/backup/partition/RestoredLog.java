@@ -78,7 +78,7 @@ record RestoredLog(PartitionBackup backup, Configuration voters) {
                 header.term(),
                 header.kind(),
                 header.baseOffset(),
-                header.recordCount(),
+                header.offsetCount(),
                 header.payloadChecksum(),
                 header.appendTimeMs(),
                 header.maxTimestampMs());
