@@ -108,7 +108,9 @@ public enum ErrorReason {
     BACKUP_IN_PROGRESS(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
     CLUSTER_NOT_EMPTY(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
     INVALID_RECEIPT(Code.INVALID_ARGUMENT, Retry.NO, Write.NOT_WRITTEN),
-    STALE_RECEIPT(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN);
+    STALE_RECEIPT(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
+    MIRROR_READ_ONLY(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
+    NOT_A_MIRROR(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN);
 
     private static final Map<String, ErrorReason> BY_NAME =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ErrorReason::name, Function.identity()));
