@@ -22,6 +22,7 @@
     <module>chaos-tests/raft-simulator</module>
     <module>log-store</module>
     <module>client</module>
+    <module>client/mirror</module>
     <module>broker</module>
     <module>broker/console</module>
     <module>broker/kafka</module>
@@ -163,6 +164,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-mirror</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

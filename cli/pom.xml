@@ -20,6 +20,10 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-mirror</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-broker</artifactId>
     </dependency>
     <dependency>

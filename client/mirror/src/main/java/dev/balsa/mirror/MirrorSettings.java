@@ -1,0 +1,29 @@
+package dev.balsa.mirror;
+
+import dev.balsa.common.record.CompressionType;
+import java.util.Set;
+
+/** What a mirror copies, and how. */
+public record MirrorSettings(
+        Selection topics, Selection groups, boolean copiesAcls, boolean copiesQuotas, Writes writes, Tuning tuning) {
+    /**
+     * @param bytesPerSecond limits the batches that are written, after compression; 0 for no limit
+     * @param compression for topics whose {@code compression.type} is {@code producer}
+     * @param replicationFactor of new topics; 0 for the cluster's default
+     * @param acceptedGaps topics, or partitions as TOPIC-PARTITION, that continue when retention has overtaken them
+     */
+    public record Writes(
+            long bytesPerSecond, CompressionType compression, int replicationFactor, Set<String> acceptedGaps) {
+        public static final Writes DEFAULT = new Writes(0, CompressionType.ZSTD, 0, Set.of());
+    }
+
+    /**
+     * @param intervalMs the pause between reports, and between lookups of offsets and topics
+     * @param stallMs the time without progress after which a partition is waiting, and a call of the copy fails
+     * @param batchBytes the largest batch of several records, before compression
+     * @param bufferBytes bounds the batches of all partitions that are not acknowledged yet
+     */
+    public record Tuning(long intervalMs, long stallMs, int batchBytes, int bufferBytes) {
+        public static final Tuning DEFAULT = new Tuning(2_000, 15_000, 256 << 10, 8 << 20);
+    }
+}
