@@ -183,8 +183,10 @@ def read_segment(path, group, end, previous):
         covered = payload[21:] if kind == 1 else payload
         require(payload_checksum == crc32c(covered), f"{where}: the payload of entry {index} is corrupt")
         require(kind == 1 or count == 0, f"{where}: entry {index} is no batch, but takes offsets")
+        last_delta, present = struct.unpack_from(">i30xi", payload, 23) if kind == 1 else (-1, 0)
+        require(0 <= present <= count == last_delta + 1, f"{where}: entry {index} does not match its offset range")
         at, index, offset = at + length, index + 1, offset + count
-        entries, records = entries + 1, records + count
+        entries, records = entries + 1, records + present
     return entries, records, index - 1, offset
 
 

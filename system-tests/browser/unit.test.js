@@ -66,6 +66,7 @@ test('a page before a large gap holds the records next to it', async () => {
     return [page.fromOffset, page.records.map((record) => record.offset)];
   };
   assert.deepEqual(await before(10_000_000), [99_997, [99_997, 99_998, 99_999, 3_000_000, 9_000_000]]);
+  assert.deepEqual(await before(2 ** 45), await before(10_000_000));
   assert.deepEqual(await before(2), [0, [0, 1]]);
 });
 

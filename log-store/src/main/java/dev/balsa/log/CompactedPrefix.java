@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One version of a partition's compacted prefix. It holds the latest committed record of every key from
  * {@code startOffset} to {@code endOffset}, unless a later record supersedes that or it is an expired tombstone. It
- * holds aborted records only from {@code cleanOffset} on, in frames that are marked.
+ * holds aborted records in frames that are marked: from {@code cleanOffset} on, and the last batch of the log.
  *
  * @param startOffset the log start offset when the prefix was last written
  * @param cleanOffset a record below it is the only one of its key below it

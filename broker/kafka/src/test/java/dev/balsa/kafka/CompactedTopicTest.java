@@ -75,13 +75,13 @@ class CompactedTopicTest {
         write(partition, "a=1", "b=1", "a=2", "c=1", "d=1", "b=", "e=1", "e=");
         write(partition, "d=");
 
-        awaitContent(partition, 9, "2:a=2", "3:c=1");
-        assertEquals(List.of("2:a=2", "3:c=1"), readWithBalsa(partition, 9));
-        assertEquals(List.of(2L, 3L), offsets(fetch(partition, 1)));
-        assertEquals(8, fetch(partition, 1).getNextOffset());
-        assertEquals(List.of(), offsets(fetch(partition, 4)));
-        assertEquals(8, fetch(partition, 4).getNextOffset());
-        assertEquals(9, fetch(partition, 8).getNextOffset());
+        awaitContent(partition, 9, "2:a=2", "3:c=1", "8:d=");
+        assertEquals(List.of("2:a=2", "3:c=1", "8:d=null"), readWithBalsa(partition, 9));
+        assertEquals(List.of(2L, 3L, 8L), offsets(fetch(partition, 1)));
+        assertEquals(List.of(8L), offsets(fetch(partition, 4)));
+
+        write(partition, "f=1");
+        awaitContent(partition, 10, "2:a=2", "3:c=1", "9:f=1");
         assertEquals(0, offset(partition, OffsetSpec.earliest()));
         assertEquals(2, offset(partition, OffsetSpec.forTimestamp(1)));
     }
@@ -95,7 +95,7 @@ class CompactedTopicTest {
             producer.beginTransaction();
             send(producer, partition, "a=aborted");
             producer.abortTransaction();
-            awaitContent(partition, 3, "1:a=2");
+            awaitContent(partition, 3, "1:a=2", "2:a=aborted");
 
             producer.beginTransaction();
             send(producer, partition, "a=3", "a=4");
@@ -103,7 +103,7 @@ class CompactedTopicTest {
             TopicPartition witness = create("witness", "compact", 0);
             write(witness, "a=1", "a=2");
             awaitContent(witness, 2, "1:a=2");
-            assertEquals(List.of("1:a=2", "3:a=3", "4:a=4"), read(partition, 5));
+            assertEquals(List.of("1:a=2", "2:a=aborted", "3:a=3", "4:a=4"), read(partition, 5));
             producer.commitTransaction();
         }
         awaitContent(partition, 5, "4:a=4");

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The final read of a compacted topic. It makes each replica the leader in turn and checks every key, until the replica
- * holds one record per key and no tombstone. So it also shows that both time limits hold on an idle partition.
+ * holds one record per key and no tombstone before the last offset. So it also shows that both time limits hold on an
+ * idle partition.
  */
 public final class FinalKeyReader extends KeyReader {
     private static final long BACKOFF_MS = 500;
@@ -88,7 +89,7 @@ public final class FinalKeyReader extends KeyReader {
                     } else if (data.getNextOffset() < data.getHighWatermark()) {
                         read(broker, epoch, data.getNextOffset(), all);
                     } else {
-                        check(broker, all);
+                        check(broker, all, data.getHighWatermark());
                     }
                 },
                 failure -> {
@@ -99,19 +100,20 @@ public final class FinalKeyReader extends KeyReader {
                 });
     }
 
-    private void check(int broker, List<KeyLedger.Read> all) {
-        List<String> wrong = topic.ledger().wrongKeys(all);
+    private void check(int broker, List<KeyLedger.Read> all, long endOffset) {
+        List<String> wrong = new ArrayList<>(topic.ledger().wrongKeys(all));
+        topic.ledger().missingLastRecord(all, endOffset).ifPresent(wrong::add);
         // A read that outlasts a tombstone may see a value and miss its deletion, but not twice in the same way.
         boolean isSlow = !awaitsCompaction || process.nowMs() - readStartMs > topic.tombstoneLifetimeMs();
         boolean isRepeated = context.coverage()
                 .allows(Allowance.SLOW_COMPACTED_READ, !wrong.isEmpty() && isSlow && !all.equals(previous));
         previous = all;
-        long liveKeys = all.stream()
-                .filter(record -> record.value() != KeyLedger.TOMBSTONE)
+        long keptKeys = all.stream()
+                .filter(record -> record.value() != KeyLedger.TOMBSTONE || record.offset() == endOffset - 1)
                 .map(KeyLedger.Read::key)
                 .distinct()
                 .count();
-        if (wrong.isEmpty() ? !awaitsCompaction || liveKeys == all.size() : !isRepeated) {
+        if (wrong.isEmpty() ? !awaitsCompaction || keptKeys == all.size() : !isRepeated) {
             report(broker, wrong);
             endIteration();
         } else {

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -76,6 +77,17 @@ final class KeyLedger {
                 .filter(tombstone -> !response.contains(new Read(tombstone.key, TOMBSTONE, tombstone.offset)))
                 .map(tombstone -> "the tombstone of " + tombstone.key + " at offset " + tombstone.offset)
                 .toList();
+    }
+
+    /** Describes the committed record at the last offset if a whole read lacks it, which not even a tombstone may. */
+    synchronized Optional<String> missingLastRecord(List<Read> records, long endOffset) {
+        return writes.values().stream()
+                .flatMap(List::stream)
+                .filter(write -> write.offset >= 0 && write.offset == endOffset - 1)
+                .map(write -> new Read(write.key, write.value, write.offset))
+                .filter(last -> !records.contains(last))
+                .map(last -> last + " was removed although it is the last record")
+                .findFirst();
     }
 
     /** Describes the keys whose state is wrong in a whole read that began after the last write. */

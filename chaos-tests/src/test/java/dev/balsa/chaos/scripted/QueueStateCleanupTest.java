@@ -134,7 +134,8 @@ class QueueStateCleanupTest {
         assertEquals(RECORDS + 1, readable("READ_UNCOMMITTED"));
         assertEquals(RECORDS, readable("READ_COMMITTED"));
         topic.alter(Map.of("cleanup.policy", "compact"));
-        cluster.eventually(() -> assertEquals(1, readable("READ_UNCOMMITTED")));
+        cluster.eventually(() -> assertEquals(1, readable("READ_COMMITTED")));
+        assertEquals(2, readable("READ_UNCOMMITTED"), "the aborted record has the last offset");
     }
 
     @Test

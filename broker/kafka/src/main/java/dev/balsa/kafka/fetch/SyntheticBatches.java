@@ -15,8 +15,8 @@ import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * Moves a Kafka consumer past offsets that have no batch, because they were aborted or compacted. A consumer learns its
- * position from batches alone.
+ * Moves a Kafka consumer past offsets that have no batch, because they were aborted, compacted or skipped by a mirror.
+ * A consumer learns its position from batches alone.
  */
 final class SyntheticBatches {
     /** Never issued, so the marker ends no transaction that the consumer tracks. */
@@ -24,8 +24,8 @@ final class SyntheticBatches {
 
     private static final int NONE = -1;
 
-    /** For compatibility, clients that fetch in older versions may get a {@link #passedBatch} instead. */
-    private static final int FIRST_VERSION_WITH_EMPTY_BATCHES = 11;
+    /** A client that reads uncommitted in an older version may show a marker as a record. */
+    private static final int FIRST_VERSION_THAT_HIDES_MARKERS = 11;
 
     private SyntheticBatches() {}
 
@@ -35,15 +35,13 @@ final class SyntheticBatches {
             return records.batches();
         }
         long lastOffset = records.nextOffset() - 1;
-        if (isolation == Isolation.READ_UNCOMMITTED
-                && version < FIRST_VERSION_WITH_EMPTY_BATCHES
-                && records.batches().isEmpty()
-                && fromOffset > 0) {
+        boolean hidesMarkers = isolation == Isolation.READ_COMMITTED || version >= FIRST_VERSION_THAT_HIDES_MARKERS;
+        if (!hidesMarkers && records.batches().isEmpty() && fromOffset > 0) {
             return List.of(passedBatch(fromOffset - 1, lastOffset));
         }
         List<ByteBuffer> batches = new ArrayList<>(records.batches());
-        // Every client understands a marker, but old clients that read uncommitted show it as a record.
-        batches.add(isolation == Isolation.READ_COMMITTED ? abortMarker(lastOffset) : emptyBatch(lastOffset));
+        // A marker is preferable: kafkajs does not pass an empty batch, and librdkafka does not commit past one.
+        batches.add(hidesMarkers ? abortMarker(lastOffset) : emptyBatch(lastOffset));
         return batches;
     }
 

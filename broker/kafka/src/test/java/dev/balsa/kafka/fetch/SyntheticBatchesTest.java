@@ -43,7 +43,7 @@ class SyntheticBatchesTest {
     void endsATrailingGapWithABatchThatTheConsumerDoesNotReturn() {
         assertEquals(
                 List.of("1 records until 4", "marker until 10"), describe(List.of(AT_3), 10, Isolation.READ_COMMITTED));
-        assertEquals(List.of("0 records until 10"), describe(List.of(), 10, Isolation.READ_UNCOMMITTED));
+        assertEquals(List.of("marker until 10"), describe(List.of(), 10, Isolation.READ_UNCOMMITTED));
     }
 
     @ParameterizedTest

@@ -80,12 +80,13 @@ final class CleanerWork {
                 ? target.boundaryOffset()
                 : Math.min(target.boundaryOffset(), prefix.endOffset());
         long endOffset = target.endOffset() <= log.storedOffset() ? target.endOffset() : boundaryOffset;
+        long lastOffset = Math.max(0, Math.max(log.storedOffset(), prefix.endOffset()) - 1);
         // The leader's horizon is too early for a replica that still served the deleted values recently.
         long horizon = replica.policy()
                 .map(RetentionPolicy::compaction)
                 .map(CompactionPolicy::deleteRetentionMs)
                 .map(ageMs -> prefix.cleanOffsetAt(time.expiryMs(ageMs) - ageMs))
-                .map(expired -> Math.min(expired, target.tombstoneOffset()))
+                .map(expired -> Math.min(expired, Math.min(target.tombstoneOffset(), lastOffset)))
                 .orElse(0L);
         boolean isDue = boundaryOffset > Math.max(prefix.cleanOffset(), startOffset)
                 || endOffset > Math.max(prefix.endOffset(), startOffset)
@@ -97,6 +98,7 @@ final class CleanerWork {
                         boundaryOffset,
                         endOffset,
                         horizon,
+                        lastOffset,
                         (int) Math.min(settings.memoryBytes(), settings.heap().limitBytes()),
                         limits())
                 : null;

@@ -39,6 +39,8 @@ final class CleaningPass implements AutoCloseable {
      * @param endOffset copy the records from the boundary up to here, including aborted ones; like the boundary, and
      *     not below it
      * @param tombstoneHorizon remove the tombstones below this offset, which is at most the prefix's clean offset
+     * @param lastOffset the log's last offset, which is not below the horizon. As in Kafka, its record stays even if it
+     *     is a tombstone, aborted or without a key, since applications read up to it to find the end
      * @param memoryBytes the limit for the keys; the pass may end before the boundary because of it
      */
     record Goal(
@@ -46,6 +48,7 @@ final class CleaningPass implements AutoCloseable {
             long boundaryOffset,
             long endOffset,
             long tombstoneHorizon,
+            long lastOffset,
             int memoryBytes,
             FileLimits limits) {}
 
@@ -98,13 +101,7 @@ final class CleaningPass implements AutoCloseable {
         this.clockMs = clockMs;
         this.original = log.prefix().startingAt(goal.logStartOffset());
         this.offset = Math.max(original.cleanOffset(), goal.logStartOffset());
-        this.dirty = new DirtyRange(
-                goal.logStartOffset(),
-                goal.tombstoneHorizon(),
-                offset,
-                Math.max(offset, goal.boundaryOffset()),
-                goal.memoryBytes(),
-                hash);
+        this.dirty = new DirtyRange(goal, offset, hash);
         this.output = new PrefixOutput(log, goal.limits());
         this.unvisited = new ArrayDeque<>(original.files());
     }

@@ -23,48 +23,43 @@ import org.jspecify.annotations.Nullable;
 final class DirtyRange {
     private static final PayloadDecompressor DECOMPRESSOR = new Decompressor();
 
-    /**
-     * Allows a range of this many offsets per byte of memory, so that the two bit sets take at most an eighth of it.
-     */
-    private static final double OFFSETS_PER_BYTE = 0.5;
+    /** Per byte of memory. A position takes a bit in each of the two bit sets, and at most one for the mapping. */
+    private static final double POSITIONS_PER_BYTE = 1.0 / 3;
 
     /** A batch without its obsolete records, and its first tombstone's offset or {@link CompactedFile#NO_TOMBSTONE}. */
     record Cleaned(StoredEntry entry, long tombstoneOffset) {}
 
     private final long logStartOffset;
     private final long tombstoneHorizon;
+    private final long lastOffset;
     private final long startOffset;
+    private final RecordPositions positions;
     private final KeyMap keys;
 
-    // Indexed by the distance from the start offset. They spare the second read of the range from hashing and
-    // decompressing.
+    // Indexed by position. They spare the second read of the range from hashing and decompressing.
     private final BitSet obsolete;
     private final BitSet tombstones;
 
     private long endOffset;
-    private boolean hasAborted;
     private long firstTombstoneOffset;
 
-    /** @param tombstoneHorizon tombstones below this offset are removed; at most {@code startOffset} */
-    DirtyRange(
-            long logStartOffset,
-            long tombstoneHorizon,
-            long startOffset,
-            long endOffset,
-            int memoryBytes,
-            SipHash hash) {
-        int offsets = (int) Math.min(endOffset - startOffset, Math.max(1, (long) (memoryBytes * OFFSETS_PER_BYTE)));
-        this.logStartOffset = logStartOffset;
-        this.tombstoneHorizon = tombstoneHorizon;
+    /** @param startOffset at least the goal's tombstone horizon */
+    DirtyRange(CleaningPass.Goal goal, long startOffset, SipHash hash) {
+        this.logStartOffset = goal.logStartOffset();
+        this.tombstoneHorizon = goal.tombstoneHorizon();
+        this.lastOffset = goal.lastOffset();
         this.startOffset = startOffset;
-        this.endOffset = startOffset + offsets;
-        this.obsolete = new BitSet(offsets);
-        this.tombstones = new BitSet(offsets);
-        this.keys = new KeyMap(hash, offsets, memoryBytes - offsets / 4);
+        this.endOffset = Math.max(startOffset, goal.boundaryOffset());
+        int capacity =
+                (int) Math.min(endOffset - startOffset, Math.max(1, (long) (goal.memoryBytes() * POSITIONS_PER_BYTE)));
+        this.positions = new RecordPositions(capacity);
+        this.obsolete = new BitSet(capacity);
+        this.tombstones = new BitSet(capacity);
+        this.keys = new KeyMap(hash, capacity, goal.memoryBytes() - capacity / Byte.SIZE * 3);
     }
 
     long heapBytes() {
-        return keys.heapBytes() + (obsolete.size() + tombstones.size()) / Byte.SIZE;
+        return keys.heapBytes() + positions.heapBytes() + (obsolete.size() + tombstones.size()) / Byte.SIZE;
     }
 
     /** Exclusive. Final once {@link #add} has seen every batch below it. */
@@ -75,7 +70,6 @@ final class DirtyRange {
     /** Notes the keys of the next batch, unless it is aborted. */
     void add(StoredEntry entry) throws InvalidBatchException {
         if (entry.header().isAborted()) {
-            hasAborted = true;
             return;
         }
         RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
@@ -83,11 +77,11 @@ final class DirtyRange {
             if (record.offset() < startOffset) {
                 continue;
             }
-            int position = (int) (record.offset() - startOffset);
-            if (!record.hasKey()) {
-                obsolete.set(position);
-            } else if (keys.isFull()) {
+            int position = positions.add(record.offset());
+            if (position == RecordPositions.FULL || keys.isFull()) {
                 endOffset = record.offset();
+            } else if (!record.hasKey()) {
+                obsolete.set(position, record.offset() != lastOffset);
             } else {
                 int previous = keys.put(record, position);
                 if (previous != KeyMap.ABSENT) {
@@ -102,14 +96,14 @@ final class DirtyRange {
 
     /** False if the file certainly loses no record. */
     boolean mayChange(CompactedFile file) {
-        boolean hasCandidates = hasAborted || !keys.isEmpty() || !obsolete.isEmpty();
-        return (hasCandidates && file.baseOffset() < endOffset) || file.firstTombstoneOffset() < tombstoneHorizon;
+        return (endOffset > startOffset && file.baseOffset() < endOffset)
+                || file.firstTombstoneOffset() < tombstoneHorizon;
     }
 
     /** Whether the batch loses a record. */
     boolean changes(StoredEntry entry) throws InvalidBatchException {
         if (entry.header().isAborted()) {
-            return entry.header().nextOffset() <= endOffset;
+            return entry.header().nextOffset() <= Math.min(endOffset, lastOffset);
         }
         RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
         while (record.next()) {
@@ -128,15 +122,16 @@ final class DirtyRange {
         }
         RecordBatch batch = RecordBatch.of(entry.payload());
         if (batch.baseOffset() >= startOffset && batch.nextOffset() <= endOffset) {
-            int from = (int) (batch.baseOffset() - startOffset);
-            int to = (int) (batch.nextOffset() - startOffset);
+            int from = positions.positionOf(batch.baseOffset());
+            int to = positions.positionOf(batch.nextOffset());
             int removed = obsolete.get(from, to).cardinality();
             if (removed == batch.recordCount()) {
                 return null;
             }
             if (removed == 0) {
                 int tombstone = tombstones.get(from, to).nextSetBit(0);
-                return new Cleaned(entry, tombstone < 0 ? CompactedFile.NO_TOMBSTONE : batch.baseOffset() + tombstone);
+                return new Cleaned(
+                        entry, tombstone < 0 ? CompactedFile.NO_TOMBSTONE : positions.offsetAt(from + tombstone));
             }
         }
         firstTombstoneOffset = CompactedFile.NO_TOMBSTONE;
@@ -163,10 +158,11 @@ final class DirtyRange {
     private boolean survives(RecordCursor record) {
         long offset = record.offset();
         if (offset >= startOffset) {
-            return offset >= endOffset || !obsolete.get((int) (offset - startOffset));
+            return offset >= endOffset || !obsolete.get(positions.positionOf(offset));
         }
         boolean isExpired = record.isTombstone() && offset < tombstoneHorizon;
-        return offset >= logStartOffset && record.hasKey() && !isExpired && !keys.contains(record);
+        return offset >= logStartOffset
+                && (offset == lastOffset || (record.hasKey() && !isExpired && !keys.contains(record)));
     }
 
     private static PayloadCompressor compressor(CompressionType type) {

@@ -34,10 +34,6 @@ final class KeyMap {
         return (long) slots * SLOT_BYTES;
     }
 
-    boolean isEmpty() {
-        return size == 0;
-    }
-
     boolean isFull() {
         return size >= capacity;
     }

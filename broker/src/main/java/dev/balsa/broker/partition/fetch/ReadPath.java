@@ -517,7 +517,7 @@ public final class ReadPath {
 
     /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
     private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
-        StoredEntries entries = log.readFromOffset(offset, scanBytes);
+        StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes));
         if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();
             return Optional.empty();
@@ -572,11 +572,12 @@ public final class ReadPath {
                 : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
-        boolean hasProgressEntries = false;
+        boolean hasOmittedEntries = false;
         long nextOffset = minNextOffset;
         for (StoredEntry entry : entries.list()) {
             long entryEnd = entry.header().nextOffset();
-            hasProgressEntries |= entry.header().kind().isProgress();
+            hasOmittedEntries |=
+                    entry.header().kind().isProgress() || entry.header().isGap();
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {
                 continue;
             }
@@ -600,7 +601,7 @@ public final class ReadPath {
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
         StoredEntries memory = entries;
-        if (discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2)) {
+        if (discardedBytes > sizeBytes || (hasOmittedEntries && sizeBytes < request.maxBytes() / 2)) {
             // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
             batches.replaceAll(ReadPath::copy);
             entries.close();

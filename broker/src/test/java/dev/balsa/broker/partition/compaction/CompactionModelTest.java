@@ -172,16 +172,18 @@ class CompactionModelTest {
         private List<ModelLog.Item> check(PrefixStore files) throws IOException {
             CompactedPrefix prefix = files.prefix();
             List<ModelLog.Item> held = new ArrayList<>();
-            long abortedRecords = 0;
+            List<Long> offsets = new ArrayList<>();
+            int abortedBatches = 0;
             for (CompactedFile file : prefix.files()) {
                 int first = held.size();
                 for (StoredEntry batch : files.read(file.baseOffset(), Integer.MAX_VALUE)) {
                     assertEquals(log.isAborted(batch), batch.header().isAborted());
+                    ModelLog.decode(batch).stream()
+                            .map(ModelLog.Item::offset)
+                            .filter(offset -> offset >= log.startOffset())
+                            .forEach(offsets::add);
                     if (log.isAborted(batch)) {
-                        abortedRecords += Math.max(
-                                0,
-                                batch.header().nextOffset()
-                                        - Math.max(batch.header().baseOffset(), log.startOffset()));
+                        abortedBatches += batch.header().nextOffset() > log.startOffset() ? 1 : 0;
                     } else {
                         held.addAll(ModelLog.decode(batch));
                     }
@@ -195,16 +197,15 @@ class CompactionModelTest {
                         file.firstTombstoneOffset());
             }
             assertTrue(new HashSet<>(log.committed()).containsAll(held), "holds only committed records");
+            List<Long> written = log.offsetsBefore(prefix.endOffset());
             if (!hasCleaned) {
-                assertEquals(
-                        Math.max(0, prefix.endOffset() - log.startOffset()),
-                        abortedRecords
-                                + held.stream()
-                                        .filter(item -> item.offset() >= log.startOffset())
-                                        .count());
-            } else if (prefix.cleanOffset() == prefix.endOffset()) {
-                assertEquals(0, abortedRecords);
+                assertEquals(written, offsets);
+            } else if (written.contains(log.endOffset() - 1)) {
+                assertTrue(offsets.contains(log.endOffset() - 1), "the last offset has lost its record");
             }
+            assertTrue(
+                    prefix.cleanOffset() < prefix.endOffset() || abortedBatches <= 1,
+                    "only a batch that was the last may be aborted");
             assertTrue(prefix.startOffset() <= log.startOffset());
             List<ModelLog.Item> readable = new ArrayList<>(held);
             log.committed().stream()
@@ -305,8 +306,15 @@ class CompactionModelTest {
             }
 
             void pass(long boundaryOffset, long horizon, int memoryBytes) throws IOException {
+                long lastOffset = Math.max(0, log.endOffset() - 1);
                 var goal = new CleaningPass.Goal(
-                        log.startOffset(), boundaryOffset, log.endOffset(), horizon, memoryBytes, limits);
+                        log.startOffset(),
+                        boundaryOffset,
+                        log.endOffset(),
+                        Math.min(horizon, lastOffset),
+                        lastOffset,
+                        memoryBytes,
+                        limits);
                 try (CleaningPass pass = new CleaningPass(
                         files,
                         (offset, _) -> log.read(offset),
@@ -348,17 +356,19 @@ class CompactionModelTest {
                 }
             }
 
-            /** Cleans until exactly the live keys are left, and no other file. */
+            /** Cleans until exactly the live keys and the last record are left, and no other file. */
             void converge() throws IOException {
                 do {
                     clean(1 << 16);
+                    assertEquals(log.endOffset(), files.prefix().cleanOffset(), "gaps take further passes");
                     nowMs += 10;
-                } while (files.prefix().firstTombstoneOffset() != CompactedFile.NO_TOMBSTONE);
+                } while (files.prefix().firstTombstoneOffset() < log.endOffset() - 1);
                 List<ModelLog.Item> held = check(files).stream()
-                        .filter(item -> item.offset() >= log.startOffset())
+                        .filter(item -> item.offset() >= log.startOffset() && item.offset() < log.endOffset() - 1)
                         .toList();
                 assertEquals(
                         table(log.committed()).values().stream()
+                                .filter(item -> item.offset() < log.endOffset() - 1)
                                 .sorted(Comparator.comparingLong(ModelLog.Item::offset))
                                 .toList(),
                         held);

@@ -38,11 +38,14 @@ final class ModelLog {
     private final List<StoredEntry> entries = new ArrayList<>();
     private final Set<Long> abortedOffsets = new HashSet<>();
     private final List<Item> committed = new ArrayList<>();
+    private final List<Long> recordOffsets = new ArrayList<>();
+    private final boolean isSparse;
     private long endOffset;
     private long startOffset;
 
     ModelLog(SplittableRandom random) {
         this.random = random;
+        this.isSparse = random.nextBoolean();
     }
 
     long endOffset() {
@@ -66,16 +69,19 @@ final class ModelLog {
     void appendBatch() throws IOException {
         boolean isAborted = random.nextInt(8) == 0;
         RecordBatchBuilder batch = new RecordBatchBuilder(256);
-        int count = 1 + random.nextInt(6);
+        int count = isSparse && random.nextInt(6) == 0 ? 0 : 1 + random.nextInt(6);
         for (int i = 0; i < count; i++) {
-            long offset = endOffset + i;
-            String key = random.nextInt(40) == 0 ? null : "k" + (offset / 12 + random.nextInt(8));
+            batch.skipTo(batch.offsetCount() + hole());
+            long offset = endOffset + batch.offsetCount();
+            recordOffsets.add(offset);
+            String key = random.nextInt(20) == 0 ? null : "k" + (recordOffsets.size() / 12 + random.nextInt(8));
             String value = random.nextInt(4) == 0 ? null : offset + "v".repeat(random.nextInt(120));
             batch.append(offset, bytes(key), bytes(value), List.of());
             if (!isAborted) {
                 committed.add(new Item(offset, key, value));
             }
         }
+        batch.skipTo(count == 0 ? RecordBatch.MAX_OFFSETS : batch.offsetCount() + hole());
         Optional<PayloadCompressor> compressor = random.nextInt(6) == 0
                 ? Compressors.of(CODECS[random.nextInt(CODECS.length)], CompressionLevels.DEFAULT)
                 : Optional.empty();
@@ -89,11 +95,22 @@ final class ModelLog {
                 entries.size() + 1,
                 1,
                 endOffset,
-                count,
-                endOffset,
-                endOffset + count - 1,
+                batch.offsetCount(),
+                recordOffsets.size(),
+                batch.maxTimestampMs(),
                 batch.build(ProducerStamp.NONE))));
-        endOffset += count;
+        endOffset += batch.offsetCount();
+    }
+
+    private int hole() {
+        return isSparse && random.nextInt(3) == 0 ? random.nextInt(random.nextBoolean() ? 200 : 1 << 28) : 0;
+    }
+
+    /** The offsets of all records from the log start up to an offset, including aborted ones. */
+    List<Long> offsetsBefore(long limitOffset) {
+        return recordOffsets.stream()
+                .filter(offset -> offset >= startOffset && offset < limitOffset)
+                .toList();
     }
 
     boolean isAborted(StoredEntry entry) {
