@@ -18,7 +18,7 @@ DESCRIPTOR = _pool.Default().AddSerializedFile(
     b"\"k\n\023ElectLeadersRequest\022,\n\npartitions\030\001 \003(\v2\030.balsa.v1.TopicPartition\022\022\n\nno_forward\030\002 \001(\b\022\022\n\ncluster_id\030\003 \001(\t"
     b"\"C\n\024ElectLeadersResponse\022+\n\telections\030\001 \003(\v2\030.balsa.v1.LeaderElection"
     b"\"c\n\016LeaderElection\022(\n\006target\030\001 \001(\v2\030.balsa.v1.TopicPartition\022\'\n\005error\030\002 \001(\v2\030.balsa.v1.PartitionError"
-    b"\"\177\n\024DeleteRecordsRequest\022(\n\006target\030\001 \001(\v2\030.balsa.v1.TopicPartition\022\025\n\rbefore_offset\030\002 \001(\003\022\022\n\nno_forward\030\003 \001(\b\022\022\n\ncluster_id\030\004 \001(\t"
+    b"\"\221\001\n\024DeleteRecordsRequest\022(\n\006target\030\001 \001(\v2\030.balsa.v1.TopicPartition\022\025\n\rbefore_offset\030\002 \001(\003\022\022\n\nno_forward\030\003 \001(\b\022\022\n\ncluster_id\030\004 \001(\t\022\020\n\btopic_id\030\005 \001(\t"
     b"\"1\n\025DeleteRecordsResponse\022\030\n\020log_start_offset\030\001 \001(\003"
     b"2\323\003\n\020PartitionService\022_\n\022TransferLeadership\022#.balsa.v1.TransferLeadershipRequest\032$.balsa.v1.TransferLeadershipResponse\022\\\n\021ReassignPartition\022\".balsa.v1.ReassignPartitionRequest\032#.balsa.v1.ReassignPartitionResponse\022_\n\022CancelReassignment\022#.balsa.v1.CancelReassignmentRequest\032$.balsa.v1.CancelReassignmentResponse\022M\n\fElectLeaders\022\035.balsa.v1.ElectLeadersRequest\032\036.balsa.v1.ElectLeadersResponse\022P\n\rDeleteRecords\022\036.balsa.v1.DeleteRecordsRequest\032\037.balsa.v1.DeleteRecordsResponse"
     b"B`\n\022dev.balsa.proto.v1P\001Z balsa.dev/proto/balsa/v1;balsav1\242\002\003BLS\252\002\bBalsa.V1\312\002\bBalsa\\V1\352\002\tBalsa::V1"

@@ -34,7 +34,8 @@ class PartitionWrite(_message.Message):
     producer: ProducerSequence
     expected_end_offset: int
     topic_id: str
-    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., records: common_pb2.RecordList | None = ..., encoded_batch: _b.bytes | None = ..., resume: bool | None = ..., leader_epoch: int | None = ..., producer: ProducerSequence | None = ..., expected_end_offset: int | None = ..., topic_id: str | None = ...) -> None: ...
+    mirror: bool
+    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., records: common_pb2.RecordList | None = ..., encoded_batch: _b.bytes | None = ..., resume: bool | None = ..., leader_epoch: int | None = ..., producer: ProducerSequence | None = ..., expected_end_offset: int | None = ..., topic_id: str | None = ..., mirror: bool | None = ...) -> None: ...
 
 class ProducerSequence(_message.Message):
     producer_id: int

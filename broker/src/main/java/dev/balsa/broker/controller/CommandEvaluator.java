@@ -20,6 +20,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
+import dev.balsa.broker.metadata.MirrorErrors;
 import dev.balsa.broker.metadata.OwnershipEpoch;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
@@ -85,7 +86,7 @@ final class CommandEvaluator {
         RestoreControl.checkAllowed(image, command);
         CommandDecision decision = dispatch(image, command);
         return switch (command) {
-            case CreateTopic _, AddPartitions _, ControllerCommand.CreateQueue _ ->
+            case CreateTopic _, AddPartitions _, ControllerCommand.PutMirror _, ControllerCommand.CreateQueue _ ->
                 CapacityCheck.requireMetadataRoom(image, decision, live, CapacityCheck.Reserve.NONE);
             case AlterTopic _, ControllerCommand.AlterConfigs _ ->
                 CapacityCheck.requireMetadataRoom(image, decision, live, CapacityCheck.Reserve.OPTIONS);
@@ -104,7 +105,13 @@ final class CommandEvaluator {
             case RegisterBroker register -> register(image, register.registration());
             case CreateTopic create -> createTopic(image, create);
             case CreateInternalTopic create -> createInternalTopic(image, create);
+            case AddPartitions add
+            when requireUserTopic(image, add.name()).isMirror() ->
+                throw MirrorErrors.readOnly(add.name()).toException();
             case AddPartitions add -> addPartitions(image, add);
+            case ControllerCommand.PutMirror put -> new MirrorControl(this, image).put(put);
+            case ControllerCommand.ImportMirrorQueue(var queue) -> new MirrorControl(this, image).importQueue(queue);
+            case ControllerCommand.PromoteMirrors promote -> new MirrorControl(this, image).promote(promote);
             case AlterTopic alter ->
                 ConfigControl.decide(
                         image,
@@ -279,7 +286,7 @@ final class CommandEvaluator {
                 records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, live)));
     }
 
-    private CommandDecision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
+    CommandDecision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
         TopicImage topic = requireUserTopic(image, requested.name());
         int present = topic.partitions().size();
         if (requested.partitions() <= present) {

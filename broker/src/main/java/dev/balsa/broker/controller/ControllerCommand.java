@@ -8,6 +8,9 @@ import dev.balsa.broker.metadata.DeadLetterOwner;
 import dev.balsa.broker.metadata.LogTruncation;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.OwnershipEpoch;
+import dev.balsa.proto.v1.ImportMirrorQueueRequest;
+import dev.balsa.proto.v1.MirrorPromotion;
+import dev.balsa.proto.v1.PutMirrorRequest;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
@@ -94,6 +97,14 @@ public sealed interface ControllerCommand {
     }
 
     record DeleteTopic(String name) implements ControllerCommand {}
+
+    /** @param emptyTopicId the id of the existing topic, if the caller has found that it never had a record */
+    record PutMirror(PutMirrorRequest request, @Nullable UUID emptyTopicId) implements ControllerCommand {}
+
+    record ImportMirrorQueue(ImportMirrorQueueRequest request) implements ControllerCommand {}
+
+    /** @param timeMs the cluster time */
+    record PromoteMirrors(List<MirrorPromotion> topics, long timeMs) implements ControllerCommand {}
 
     /** Has no effect if the group has a queue on the topic. */
     record CreateQueue(String group, UUID topicId, List<Long> startOffsets) implements ControllerCommand {}

@@ -11,6 +11,7 @@ import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.proto.internal.v1.MetadataBackup;
 import dev.balsa.proto.internal.v1.TopicDefinition;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -28,10 +29,11 @@ public final class MetadataExport {
                 SortedMap<String, String> configs = new TreeMap<>(topic.configs());
                 configs.remove(TopicOption.LEADER_REPLICATION_THROTTLED_REPLICAS.key());
                 configs.remove(TopicOption.FOLLOWER_REPLICATION_THROTTLED_REPLICAS.key());
-                backup.addTopics(TopicDefinition.newBuilder()
+                TopicDefinition.Builder definition = backup.addTopicsBuilder()
                         .setName(topic.name())
                         .setReplicationFactor(topic.replicationFactor())
-                        .putAllConfigs(configs));
+                        .putAllConfigs(configs);
+                Optional.ofNullable(topic.mirror()).ifPresent(definition::setMirror);
             }
         }
         for (SecurityEntry entry : image.security().entries().values()) {

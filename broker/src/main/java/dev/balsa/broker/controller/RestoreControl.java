@@ -148,6 +148,9 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
             var _ = PlacementCandidates.select(image, live, unregistered, factor);
             records.add(
                     MetadataRecords.topicCreated(topic.name(), topic.id(), factor, configs(topic, factor, defaults)));
+            if (topic.mirror() != null) {
+                records.add(MetadataRecords.mirrorChanged(topic.id(), topic.mirror()));
+            }
             for (int partition = 0; partition < partitions; partition++) {
                 List<ReplicaId> replicas = placement.next(factor);
                 var placed = new PartitionImage(partition, new RaftGroupId(image.nextGroupId() + added++), replicas);

@@ -4,10 +4,12 @@ import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.v1.MirrorLink;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A change of the metadata by the restore of a backup. Each can be repeated safely. */
 public sealed interface RestoreRequest {
@@ -19,6 +21,7 @@ public sealed interface RestoreRequest {
      * @param overrides the options that the operator changes
      * @param sources by partition number
      * @param queues with the topic id of the backup
+     * @param mirror null unless the topic is or was a mirror
      */
     record Topic(
             String name,
@@ -29,7 +32,8 @@ public sealed interface RestoreRequest {
             Map<String, String> defaults,
             Map<String, String> overrides,
             List<RestoreSource> sources,
-            List<QueueImage> queues) {
+            List<QueueImage> queues,
+            @Nullable MirrorLink mirror) {
         /** The value that an option has once the topic is restored. */
         public String option(TopicOption<?> option) {
             return Stream.of(overrides, configs, defaults)

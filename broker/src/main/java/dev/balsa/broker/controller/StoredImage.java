@@ -139,8 +139,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 before.topics(),
                 after.topics(),
                 topic -> StateKeys.row(GROUP, TOPICS, topic.id()),
-                topic -> MetadataRecords.topicCreated(
-                        topic.name(), topic.id(), topic.replicationFactor(), topic.configs()),
+                MetadataRecords::storedTopic,
                 rows);
         diffTable(
                 before.partitions(),

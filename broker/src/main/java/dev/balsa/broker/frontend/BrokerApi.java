@@ -26,6 +26,7 @@ import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.backup.BackupApi;
+import dev.balsa.broker.mirror.MirrorApi;
 import dev.balsa.broker.queue.api.QueueAdminApi;
 import dev.balsa.broker.queue.api.QueueApi;
 import dev.balsa.broker.queue.api.RedriveApi;
@@ -57,6 +58,7 @@ public record BrokerApi(
         ClusterApi cluster,
         MembershipApi membership,
         BackupApi backups,
+        MirrorApi mirrors,
         FaultApi faults,
         GroupFaultApi groupFaults,
         SecurityApi security,

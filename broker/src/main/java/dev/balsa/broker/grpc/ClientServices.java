@@ -11,12 +11,14 @@ import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.backup.BackupApi;
 import dev.balsa.broker.frontend.BrokerApi;
+import dev.balsa.broker.mirror.MirrorApi;
 import dev.balsa.broker.peer.ForwardingCalls;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
@@ -70,6 +72,7 @@ public final class ClientServices {
                 configs(identity, api.configs(), forwarder),
                 membership(identity, api.membership(), forwarder),
                 backups(identity, api.backups(), forwarder),
+                mirrors(identity, api.mirrors(), forwarder),
                 security(identity, api.security(), api.clients(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
@@ -150,6 +153,17 @@ public final class ClientServices {
                 .add(BackupServiceGrpc.getRestoreBackupMethod(), forwarder, api::restore)
                 .add(BackupServiceGrpc.getCancelRestoreMethod(), forwarder, (call, _) -> api.cancelRestore(call))
                 .add(BackupServiceGrpc.getGetBackupStatusMethod(), forwarder, (call, _) -> api.status(call))
+                .build();
+    }
+
+    private static ServerServiceDefinition mirrors(BrokerIdentity identity, MirrorApi api, Forwarder forwarder) {
+        return new ServiceBuilder(MirrorServiceGrpc.getServiceDescriptor(), identity)
+                .add(MirrorServiceGrpc.getPutMirrorMethod(), forwarder, api::put)
+                .add(MirrorServiceGrpc.getListMirrorsMethod(), forwarder, api::list)
+                .add(MirrorServiceGrpc.getReportMirrorsMethod(), api::report)
+                .add(MirrorServiceGrpc.getImportMirrorOffsetsMethod(), forwarder, api.imports()::offsets)
+                .add(MirrorServiceGrpc.getImportMirrorQueueMethod(), forwarder, api.imports()::queue)
+                .add(MirrorServiceGrpc.getPromoteMirrorsMethod(), forwarder, api::promote)
                 .build();
     }
 

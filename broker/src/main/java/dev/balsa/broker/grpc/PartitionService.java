@@ -63,8 +63,13 @@ final class PartitionService implements BindableService {
                         .build());
     }
 
-    private CompletableFuture<DeleteRecordsResponse> deleteRecords(RequestContext call, DeleteRecordsRequest request) {
-        return api.deleteRecords(call, CommonMessages.partition(request.getTarget()), request.getBeforeOffset())
+    private CompletableFuture<DeleteRecordsResponse> deleteRecords(RequestContext call, DeleteRecordsRequest request)
+            throws FailureException {
+        return api.deleteRecords(
+                        call,
+                        CommonMessages.partition(request.getTarget()),
+                        GroupMessages.topicId(request.getTopicId()),
+                        request.getBeforeOffset())
                 .thenApply(offset -> DeleteRecordsResponse.newBuilder()
                         .setLogStartOffset(offset)
                         .build());

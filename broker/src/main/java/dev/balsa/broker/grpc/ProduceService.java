@@ -240,9 +240,14 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
     }
 
     private static WriteCondition condition(PartitionWrite write) throws FailureException {
+        if (write.getMirror() && !write.hasEncodedBatch()) {
+            throw FailureException.invalid(
+                    "a list of records cannot keep its offsets; give a mirror write an encoded_batch");
+        }
         return new WriteCondition(
                 CommonMessages.optional(write.hasExpectedEndOffset(), write.getExpectedEndOffset()),
-                GroupMessages.topicId(write.getTopicId()));
+                GroupMessages.topicId(write.getTopicId()),
+                write.getMirror());
     }
 
     private static PartitionWriteResult message(TopicPartition target, Result<ProduceOutcome.Appended> result) {

@@ -3,6 +3,7 @@ package dev.balsa.broker.metadata;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.internal.v1.MirrorChanged;
 import dev.balsa.proto.internal.v1.PartitionCreated;
 import dev.balsa.proto.internal.v1.PartitionTruncated;
 import dev.balsa.proto.internal.v1.ProducerIdsAllocated;
@@ -106,6 +107,7 @@ public final class ImageBuilder {
             case BROKER_UNREGISTERED ->
                 applyUnregistration(record.getBrokerUnregistered().getBrokerId());
             case TOPIC_CREATED -> applyTopic(TopicImage.of(record.getTopicCreated(), List.of()));
+            case MIRROR_CHANGED -> applyMirror(record.getMirrorChanged());
             case TOPIC_CONFIGURED -> applyConfigs(record.getTopicConfigured());
             case REPLICATION_FACTOR_CHANGED -> applyReplicationFactor(record.getReplicationFactorChanged());
             case TOPIC_DELETED ->
@@ -255,6 +257,12 @@ public final class ImageBuilder {
         copyTopicsOnWrite();
         topics.put(topic.name(), topic);
         topicNames.put(topic.id(), topic.name());
+    }
+
+    private void applyMirror(MirrorChanged record) {
+        TopicImage topic = topicOf(Ids.uuid(record.getTopicId()));
+        copyTopicsOnWrite();
+        topics.put(topic.name(), topic.withMirror(record.getMirror()));
     }
 
     private void applyConfigs(TopicConfigured record) {

@@ -7,6 +7,7 @@ import dev.balsa.proto.internal.v1.ConfigsChanged;
 import dev.balsa.proto.internal.v1.DirectoriesFenced;
 import dev.balsa.proto.internal.v1.FeatureLevelRaised;
 import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.internal.v1.MirrorChanged;
 import dev.balsa.proto.internal.v1.OwnershipAdvanced;
 import dev.balsa.proto.internal.v1.PartitionTruncated;
 import dev.balsa.proto.internal.v1.ProducerIdsAllocated;
@@ -19,6 +20,7 @@ import dev.balsa.proto.internal.v1.TieredTopicChanged;
 import dev.balsa.proto.internal.v1.TopicConfigured;
 import dev.balsa.proto.internal.v1.TopicCreated;
 import dev.balsa.proto.internal.v1.TopicDeleted;
+import dev.balsa.proto.v1.MirrorLink;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
@@ -54,6 +56,22 @@ public final class MetadataRecords {
                         .setTopicId(Ids.toMessage(topicId))
                         .setReplicationFactor(replicationFactor)
                         .putAllConfigs(configs))
+                .build();
+    }
+
+    /** Returns the row of a topic in a stored image. */
+    public static MetadataRecord storedTopic(TopicImage topic) {
+        MetadataRecord.Builder record =
+                topicCreated(topic.name(), topic.id(), topic.replicationFactor(), topic.configs()).toBuilder();
+        Optional.ofNullable(topic.mirror()).ifPresent(record.getTopicCreatedBuilder()::setMirror);
+        return record.build();
+    }
+
+    public static MetadataRecord mirrorChanged(UUID topicId, MirrorLink link) {
+        return MetadataRecord.newBuilder()
+                .setMirrorChanged(MirrorChanged.newBuilder()
+                        .setTopicId(Ids.toMessage(topicId))
+                        .setMirror(link))
                 .build();
     }
 

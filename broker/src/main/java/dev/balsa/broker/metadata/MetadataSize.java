@@ -12,6 +12,9 @@ public final class MetadataSize {
     /** The samples that health checks and metrics take of each partition of a queue. */
     private static final int QUEUE_PARTITION_BYTES = 256;
 
+    /** The source of a mirror topic, and its latest report. */
+    private static final int MIRROR_BYTES = 1 << 10;
+
     private static final int SECURITY_ENTRY_BYTES = 512;
     private static final int OPTION_BYTES = 128;
 
@@ -34,6 +37,9 @@ public final class MetadataSize {
         long bytes = 0;
         for (TopicImage topic : image.topics().values()) {
             bytes += of(topic.configs());
+            if (topic.mirror() != null) {
+                bytes += MIRROR_BYTES + of(topic.mirror().getCopiedConfigsMap());
+            }
         }
         for (Map<String, String> options : image.dynamicConfigs().values()) {
             bytes += TOPIC_BYTES + of(options);

@@ -2,12 +2,14 @@ package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.proto.internal.v1.TopicCreated;
+import dev.balsa.proto.v1.MirrorLink;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata of one topic.
@@ -15,13 +17,15 @@ import java.util.UUID;
  * @param id distinguishes topics that reuse a name
  * @param configs explicitly set options
  * @param partitions indexed by partition number
+ * @param mirror null unless the topic is or was a mirror
  */
 public record TopicImage(
         String name,
         UUID id,
         int replicationFactor,
         SortedMap<String, String> configs,
-        List<PartitionImage> partitions) {
+        List<PartitionImage> partitions,
+        @Nullable MirrorLink mirror) {
     public TopicImage {
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
         partitions = List.copyOf(partitions);
@@ -41,7 +45,16 @@ public record TopicImage(
         }
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.add(added);
-        return new TopicImage(name, id, replicationFactor, configs, updated);
+        return new TopicImage(name, id, replicationFactor, configs, updated, mirror);
+    }
+
+    /** Whether the topic is a read-only copy of another cluster's topic. False after its promotion. */
+    public boolean isMirror() {
+        return mirror != null && mirror.getPromotedAtMs() == 0;
+    }
+
+    TopicImage withMirror(MirrorLink link) {
+        return new TopicImage(name, id, replicationFactor, configs, partitions, link);
     }
 
     public boolean isTiered() {
@@ -49,17 +62,17 @@ public record TopicImage(
     }
 
     public TopicImage withConfigs(SortedMap<String, String> newConfigs) {
-        return new TopicImage(name, id, replicationFactor, newConfigs, partitions);
+        return new TopicImage(name, id, replicationFactor, newConfigs, partitions, mirror);
     }
 
     TopicImage withReplicationFactor(int factor) {
-        return new TopicImage(name, id, factor, configs, partitions);
+        return new TopicImage(name, id, factor, configs, partitions, mirror);
     }
 
     TopicImage withChanged(PartitionImage changed) {
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.set(changed.partition(), changed);
-        return new TopicImage(name, id, replicationFactor, configs, updated);
+        return new TopicImage(name, id, replicationFactor, configs, updated, mirror);
     }
 
     public static TopicImage of(TopicCreated message, List<PartitionImage> partitions) {
@@ -68,6 +81,7 @@ public record TopicImage(
                 Ids.uuid(message.getTopicId()),
                 message.getReplicationFactor(),
                 new TreeMap<>(message.getConfigsMap()),
-                partitions);
+                partitions,
+                message.hasMirror() ? message.getMirror() : null);
     }
 }

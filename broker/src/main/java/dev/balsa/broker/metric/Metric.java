@@ -141,6 +141,17 @@ public enum Metric {
             Type.GAUGE,
             "1 if the newest backup is locked for less than the bucket's default retention, or its locks cannot be read."),
     BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
+    MIRROR_PARTITIONS(
+            Type.GAUGE,
+            "Partitions of mirror topics that are copying, waiting, stopped or not_running, and promoted ones that are source_written.",
+            "state"),
+    MIRROR_INCOMPLETE_TOPICS(
+            Type.GAUGE, "Mirror topics with an option or a group's position that could not be copied."),
+    MIRROR_LAG_OFFSETS(
+            Type.GAUGE,
+            "Offsets by which a mirror topic was behind its source at the last report. The same on all brokers.",
+            "topic"),
+    MIRROR_REPORT_AGE_SECONDS(Type.GAUGE, "Time since a mirror process last reported on the topic.", "topic"),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),
     CLOCK_JUMP_SECONDS(Type.GAUGE, "A jump of the majority's clocks that expiry does not follow yet, or 0."),

@@ -13,13 +13,14 @@ import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * Dependencies of partition replicas.
  *
  * @param coldReads runs blocking segment reads
- * @param features each adds a section to the state and a component to every replica
+ * @param features each adds a component to every replica, and may add a section to its state
  */
 public record PartitionDependencies(
         MonotonicClock clock,
@@ -36,6 +37,9 @@ public record PartitionDependencies(
     PartitionState newState(RaftGroupId group, PartitionSettings settings) {
         return new PartitionState(
                 new CommittedProducers(settings.producerExpiryMs(), states, group),
-                features.stream().map(PartitionFeature::newSection).toList());
+                features.stream()
+                        .map(PartitionFeature::newSection)
+                        .flatMap(Optional::stream)
+                        .toList());
     }
 }

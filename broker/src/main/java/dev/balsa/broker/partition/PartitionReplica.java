@@ -3,7 +3,6 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
@@ -20,6 +19,7 @@ import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.RemoteRecords;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.AbortedMemory;
+import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.partition.produce.ProducePath;
@@ -36,7 +36,6 @@ import dev.balsa.broker.partition.state.PartitionStateSaver;
 import dev.balsa.broker.partition.state.ProducerListing;
 import dev.balsa.broker.partition.state.SavedState;
 import dev.balsa.broker.replication.retention.DerivedState;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.CampaignReason;
@@ -64,6 +63,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica of a partition. Applies committed entries to the {@link PartitionState}, and passes Raft's events to the
@@ -137,6 +137,7 @@ public final class PartitionReplica implements TransactionParticipant {
                         reads.awaitBarrier(deadlineNanos, () -> found.accept(reads.highWatermark()), failed),
                 budgets,
                 abortedMemory,
+                this::checkWrite,
                 dependencies.branches());
         this.saver =
                 new PartitionStateSaver(group.id(), state, dependencies.states(), budgets.producers(), group::execute);
@@ -246,6 +247,16 @@ public final class PartitionReplica implements TransactionParticipant {
                     write.deadlineNanos(),
                     write.done());
         }
+    }
+
+    private @Nullable CompletableFuture<Failure> checkWrite(CheckedBatch batch) {
+        for (ReplicaComponent component : components) {
+            CompletableFuture<Failure> rejection = component.checkWrite(batch);
+            if (rejection != null) {
+                return rejection;
+            }
+        }
+        return null;
     }
 
     /** Queues the failure of a write, so that its pipeline fails only after the preceding writes. */
@@ -359,15 +370,6 @@ public final class PartitionReplica implements TransactionParticipant {
      * @param done receives the resulting log start offset
      */
     public void deleteRecords(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
-        CleanupPolicy cleanup = producePolicy().cleanup();
-        if (cleanup.compacts() && !cleanup.deletes()) {
-            failed.accept(Failure.of(
-                    ErrorReason.POLICY_VIOLATION,
-                    "records of " + partition
-                            + " cannot be deleted by offset, because its cleanup.policy is compact; write"
-                            + " tombstones, or set cleanup.policy=compact,delete"));
-            return;
-        }
         group.execute(() -> deletion.delete(beforeOffset, done, failed));
     }
 

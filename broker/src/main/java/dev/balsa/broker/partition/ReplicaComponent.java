@@ -1,11 +1,16 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.fetch.RemoteRecords;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.WriteCheck;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.NextTick;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Work that a {@link PartitionReplica} does besides produce and fetch. The replica calls every component for every
@@ -21,7 +26,7 @@ import java.util.Optional;
  *   <li>A halt or a stop: {@link #onLeadershipLost}, even on a follower, and then {@link #onHalt}.
  * </ul>
  */
-public interface ReplicaComponent {
+public interface ReplicaComponent extends WriteCheck {
     /** The committed state is not current until this leader has applied an entry of its own term. */
     default void onBecomeLeader() {}
 
@@ -49,6 +54,11 @@ public interface ReplicaComponent {
      * sleep.
      */
     NextTick tick(long nowNanos);
+
+    @Override
+    default @Nullable CompletableFuture<Failure> checkWrite(CheckedBatch batch) {
+        return null;
+    }
 
     /** Whether a request waits in this component, which makes the Raft group's elections more urgent. */
     default boolean hasWaitingClients() {

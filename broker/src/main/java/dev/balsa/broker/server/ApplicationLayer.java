@@ -241,6 +241,7 @@ record ApplicationLayer(
                         access),
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
                 features.backups().serve(core),
+                features.mirrors().serve(core, groups, queues.admin()::describe),
                 faults,
                 new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(

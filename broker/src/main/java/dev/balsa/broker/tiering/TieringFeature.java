@@ -4,12 +4,13 @@ import dev.balsa.broker.partition.PartitionFeature;
 import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.partition.ReplicaContext;
 import dev.balsa.broker.partition.state.StateSection;
+import java.util.Optional;
 
 /** Adds tiered storage to every partition replica, and holds what they share within a broker. */
 public record TieringFeature(UploadQueue uploads, RemoteCache cache) implements PartitionFeature {
     @Override
-    public StateSection newSection() {
-        return new TieringSection();
+    public Optional<StateSection> newSection() {
+        return Optional.of(new TieringSection());
     }
 
     @Override

@@ -662,7 +662,8 @@ class CommandEvaluatorTest {
                 Map.of(),
                 Map.of(),
                 Collections.nCopies(partitions, new RestoreSource("key", 1, 1)),
-                List.of());
+                List.of(),
+                /* mirror= */ null);
         return new ControllerCommand.Restore(
                 new RestoreRequest.CreateTopics(List.of(topic), /* validateOnly= */ false));
     }

@@ -155,7 +155,8 @@ class QueueControlTest {
                 Map.of(POLICY, "compact"),
                 overrides,
                 List.of(new RestoreSource("key", 1, 1)),
-                List.of());
+                List.of(),
+                /* mirror= */ null);
         execute(new ControllerCommand.Restore(new RestoreRequest.CreateTopics(List.of(topic), false)));
     }
 

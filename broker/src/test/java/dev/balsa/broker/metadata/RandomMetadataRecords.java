@@ -14,6 +14,7 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.proto.internal.v1.MetadataRecord;
+import dev.balsa.proto.v1.MirrorLink;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -53,7 +54,10 @@ public final class RandomMetadataRecords {
             case 3 -> image.topics().isEmpty() ? topic(image) : partitions(image, anyTopic(image));
             case 4 -> image.partitions().isEmpty() ? topic(image) : List.of(reassignment(anyPartition(image)));
             case 5 -> image.partitions().isEmpty() ? topic(image) : List.of(replicas(anyPartition(image)));
-            case 6 -> image.topics().isEmpty() ? topic(image) : List.of(configured(anyTopic(image)), queue(image));
+            case 6 ->
+                image.topics().isEmpty()
+                        ? topic(image)
+                        : List.of(configured(anyTopic(image)), queue(image), mirror(image));
             case 7 -> image.topics().isEmpty() ? topic(image) : membership(anyTopic(image));
             default -> topic(image);
         };
@@ -76,6 +80,15 @@ public final class RandomMetadataRecords {
                 MetadataRecords.membershipChanged(goals(topic.id())),
                 MetadataRecords.replicationFactorChanged(topic.id(), 1 + random.nextInt(7)),
                 MetadataRecords.brokerUnregistered(3 + random.nextInt(3)));
+    }
+
+    private static MetadataRecord mirror(MetadataImage image) {
+        return MetadataRecords.mirrorChanged(
+                image.topicNames().lastKey(),
+                MirrorLink.newBuilder()
+                        .setSyncedAtMs(image.version())
+                        .setPromotedAtMs(image.version() % 2)
+                        .build());
     }
 
     private static MetadataRecord queue(MetadataImage image) {

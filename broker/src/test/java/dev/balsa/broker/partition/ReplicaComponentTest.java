@@ -19,6 +19,7 @@ import dev.balsa.raft.runtime.NextTick;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A feature that the core does not know joins a replica through the extension points alone. */
@@ -36,8 +37,8 @@ class ReplicaComponentTest {
         }
 
         @Override
-        public StateSection newSection() {
-            return this;
+        public Optional<StateSection> newSection() {
+            return Optional.of(this);
         }
 
         @Override

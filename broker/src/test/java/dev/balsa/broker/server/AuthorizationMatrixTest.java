@@ -26,6 +26,7 @@ import dev.balsa.client.admin.NewTopic;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
@@ -80,6 +81,8 @@ class AuthorizationMatrixTest {
 
     /** @param request in protobuf's text format; may fail for any reason that only the responsible broker can find */
     private record Rule(Kind kind, String method, String request, List<Right> rights) {}
+
+    private static final String PUT_MIRROR = "topic: 'copied' partitions: 1 source {cluster_id: 'c' topic_id: 't'}";
 
     private static final List<Rule> RULES = List.of(
             rule("GetMetadata", "topics: 'orders'", topic(DESCRIBE)),
@@ -254,10 +257,30 @@ class AuthorizationMatrixTest {
             rule("ListClientQuotas", "", cluster(DESCRIBE_CONFIGS)),
             rule("AlterUserCredential", "name: 'absent' mechanism: 'SCRAM-SHA-256' remove: true", cluster(ALTER)),
             rule("ListQuotas", "", cluster(DESCRIBE_CONFIGS)),
+            rule("PutMirror", PUT_MIRROR, mirror(ALTER), mirror(ALTER_CONFIGS)),
+            listing("ListMirrors", "", mirror(DESCRIBE)),
+            rule(
+                    "Produce",
+                    "writes {target {topic: 'copied'} mirror: true topic_id: 'MIRROR_ID' expected_end_offset: 0 encoded_batch: '' producer {}}",
+                    mirror(WRITE),
+                    mirror(ALTER)),
+            rule(
+                    "ReportMirrors",
+                    "reports {topic_id: 'MIRROR_ID' partitions {state: MIRROR_STATE_COPYING}}",
+                    mirror(ALTER)),
+            rule(
+                    "ImportMirrorOffsets",
+                    "group: 'billing' offsets {target {topic: 'copied'} topic_id: 'MIRROR_ID'}",
+                    group(READ),
+                    mirror(READ),
+                    mirror(ALTER)),
+            rule("ImportMirrorQueue", "group: 'billing' topic: 'copied'", group(READ), mirror(READ), mirror(ALTER)),
+            rule("PromoteMirrors", "topics {topic: 'copied'}", mirror(ALTER)),
             rule("GetPrincipal", ""));
 
     private final Map<List<Object>, String> users = new HashMap<>();
     private AuthorizedCluster cluster;
+    private String mirrorId;
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
@@ -269,6 +292,10 @@ class AuthorizationMatrixTest {
         cluster = started;
         cluster.admin().createTopic(new NewTopic("orders", 1, 0));
         cluster.addUser(WITHOUT_RIGHTS, List.of());
+        mirrorId = cluster.call(1, ADMIN, MirrorServiceGrpc.getPutMirrorMethod(), PUT_MIRROR)
+                .response()
+                .getMirror()
+                .getTopicId();
         eventually(() -> assertEquals(
                 Set.of(),
                 cluster.call(1, ADMIN, QueueServiceGrpc.getCreateQueueMethod(), "group: 'listed' topic: 'orders'")
@@ -326,7 +353,7 @@ class AuthorizationMatrixTest {
                     for (int broker : rule.kind() == Kind.AT_LEADER ? List.of(cluster.leader("orders")) : BROKERS) {
                         check(
                                 rule,
-                                user -> cluster.call(broker, user, methods.get(rule.method()), rule.request()),
+                                user -> cluster.call(broker, user, methods.get(rule.method()), request(rule)),
                                 broker);
                     }
                 }));
@@ -353,7 +380,7 @@ class AuthorizationMatrixTest {
                             : BROKERS.get(RULES.indexOf(rule) % BROKERS.size());
                     check(
                             rule,
-                            user -> transport.call(broker, user, methods.get(rule.method()), rule.request()),
+                            user -> transport.call(broker, user, methods.get(rule.method()), request(rule)),
                             broker);
                 }));
     }
@@ -388,6 +415,22 @@ class AuthorizationMatrixTest {
         call.send("");
         call.halfClose();
         assertEquals("User:ANONYMOUS", call.response().getPrincipal());
+    }
+
+    @Test
+    void newMirrorTopicNeedsTheRightToCreateIt() {
+        String user = userWithOnly(List.of(
+                new Right(ALTER, ResourceType.TOPIC, "absent"),
+                new Right(ALTER_CONFIGS, ResourceType.TOPIC, "absent")));
+
+        var call =
+                cluster.call(1, user, MirrorServiceGrpc.getPutMirrorMethod(), PUT_MIRROR.replace("copied", "absent"));
+
+        assertEquals(Set.of("TOPIC_AUTHORIZATION_FAILED"), call.errors());
+    }
+
+    private String request(Rule rule) {
+        return rule.request().replace("MIRROR_ID", mirrorId);
     }
 
     private void check(Rule rule, Function<String, RecordedCall<?, ?>> send, int broker) {
@@ -498,6 +541,10 @@ class AuthorizationMatrixTest {
 
     private static Right topic(Operation operation) {
         return new Right(operation, ResourceType.TOPIC, "orders");
+    }
+
+    private static Right mirror(Operation operation) {
+        return new Right(operation, ResourceType.TOPIC, "copied");
     }
 
     private static Right group(Operation operation) {

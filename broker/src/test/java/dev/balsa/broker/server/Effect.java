@@ -25,10 +25,12 @@ enum Effect {
                     DescribeTransaction DescribeProducers DescribeQueue ListQueues DescribeReplication GetCluster
                     GetActivity ListElections ListReplicas ListDataDirectories GetFeatures GetMembership ListFaults
                     ListUsers ListAcls CheckStop ListBackups GetBackupStatus SetQuota DescribeConfigs
-                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients"""),
+                    ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients
+                    ListMirrors ReportMirrors"""),
             DIRECT.of("""
                     ProduceStream Fetch Subscribe SearchRecords Receive CreateTopic DeleteTopic AddPartitions
-                    DeleteRecords CommitOffsets DeleteOffsets WriteTransaction CreateQueue ResetQueue"""),
+                    DeleteRecords CommitOffsets DeleteOffsets WriteTransaction CreateQueue ResetQueue PutMirror
+                    ImportMirrorOffsets ImportMirrorQueue PromoteMirrors"""),
             ADMINISTRATIVE.of("""
                     TransferLeadership ReassignPartition CancelReassignment ElectLeaders DrainBroker UndrainBroker
                     DecommissionBroker AddController RemoveController Rebalance ChangeReplicationFactor CancelMoves

@@ -27,7 +27,8 @@ public final class Batches {
             /* maxTimestampBehindMs= */ Long.MAX_VALUE,
             /* maxTimestampAheadMs= */ 3_600_000,
             new CleanupPolicy(true, false),
-            /* compression= */ null);
+            /* compression= */ null,
+            /* isMirrored= */ false);
 
     private Batches() {}
 

@@ -21,7 +21,8 @@ class BrokerLayersTest {
     /** The application layer, with the APIs of the features. */
     private static final DescribedPredicate<JavaClass> API = JavaClass.Predicates.resideInAnyPackage(
                     "dev.balsa.broker.api..", "dev.balsa.broker.frontend", "dev.balsa.broker.queue.api")
-            .or(JavaClass.Predicates.simpleName("BackupApi"));
+            .or(JavaClass.Predicates.simpleName("BackupApi"))
+            .or(HasName.Predicates.nameMatching(".*[.]broker[.]mirror[.]\\w+Api"));
 
     private static final String MESSAGES = "dev.balsa.proto.v1";
     private static final String GRPC = "dev.balsa.broker.grpc..";
@@ -34,7 +35,7 @@ class BrokerLayersTest {
 
     /** The packages that may make and serve calls between brokers. */
     private static final String[] PEER_CALLERS = packagesOf(
-                    List.of(List.of("frontend", "api", "cluster", "queue", "tiering", "backup")))
+                    List.of(List.of("frontend", "api", "cluster", "queue", "tiering", "backup", "mirror")))
             .toArray(String[]::new);
 
     /** The top-level packages, from the highest layer to the lowest. */
@@ -45,7 +46,7 @@ class BrokerLayersTest {
             List.of("bootstrap"),
             List.of("frontend"),
             List.of("backup"),
-            List.of("queue", "tiering"),
+            List.of("queue", "tiering", "mirror"),
             List.of("api"),
             List.of("cluster"),
             List.of("peer"),

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Queues, tiering and backups plug into the core, which does not know them. */
+/** Queues, tiering, backups and mirrors plug into the core, which does not know them. */
 class FeatureIsolationTest {
     private static final String BROKER = "dev.balsa.broker.";
-    private static final List<String> FEATURES = List.of("queue", "tiering", "backup");
+    private static final List<String> FEATURES = List.of("queue", "tiering", "backup", "mirror");
     private static final Pattern FEATURE_NAME =
             Pattern.compile(Pattern.quote(BROKER) + "(" + String.join("|", FEATURES) + ")\\.");
     private static final Pattern PACKAGE = Pattern.compile("^package ([\\w.]+);", Pattern.MULTILINE);
@@ -37,16 +37,26 @@ class FeatureIsolationTest {
 
     /** All other uses, with their reasons. */
     private static final Map<Use, String> EXCEPTIONS = Map.of(
-            new Use(BROKER + "frontend", "queue"), "BrokerApi hands the feature's APIs to the protocol adapters",
-            new Use(BROKER + "frontend", "backup"), "BrokerApi hands the feature's API to the protocol adapters",
+            new Use(BROKER + "frontend", "queue"),
+            "BrokerApi hands the feature's APIs to the protocol adapters",
+            new Use(BROKER + "frontend", "backup"),
+            "BrokerApi hands the feature's API to the protocol adapters",
+            new Use(BROKER + "frontend", "mirror"),
+            "BrokerApi hands the feature's API to the protocol adapters",
             new Use(BROKER + "backup", "queue"),
-                    "a backup captures the queues before their records, and releases their locks",
-            new Use(BROKER + "backup", "tiering"), "a backup shares the tiered segments, and the scrub repairs them",
-            new Use("dev.balsa.cli.log", "queue"), "balsa log dump names the feature's kind of entry",
-            new Use("dev.balsa.cli.log", "tiering"), "balsa log dump names the feature's kind of entry",
-            new Use("dev.balsa.chaos.workload", "queue"), "the workload of share sessions uses the feature's requests",
-            new Use("dev.balsa.chaos.simulated", "queue"), "simulated clients call the feature's API directly",
-            new Use("dev.balsa.chaos.simulated", "tiering"), "the simulator looks up the objects of tiered segments");
+            "a backup captures the queues before their records, and releases their locks",
+            new Use(BROKER + "backup", "tiering"),
+            "a backup shares the tiered segments, and the scrub repairs them",
+            new Use("dev.balsa.cli.log", "queue"),
+            "balsa log dump names the feature's kind of entry",
+            new Use("dev.balsa.cli.log", "tiering"),
+            "balsa log dump names the feature's kind of entry",
+            new Use("dev.balsa.chaos.workload", "queue"),
+            "the workload of share sessions uses the feature's requests",
+            new Use("dev.balsa.chaos.simulated", "queue"),
+            "simulated clients call the feature's API directly",
+            new Use("dev.balsa.chaos.simulated", "tiering"),
+            "the simulator looks up the objects of tiered segments");
 
     /** Reads the sources, because class files lack the imports of inlined constants and of Javadoc. */
     @ParameterizedTest

@@ -13,7 +13,7 @@ import java.util.Map;
  * BudgetFillers} creates. None of them removes that state.
  */
 final class LargestRequests {
-    /** @param isValid false if one broker without an object store or fault injection has to reject the method */
+    /** @param isValid false if one broker without an object store, mirrors or fault injection has to reject it */
     record Request(String method, byte[] bytes, boolean isValid) {}
 
     private static final String NAME = "n".repeat(240);
@@ -33,6 +33,7 @@ final class LargestRequests {
         largest.addQueues();
         largest.addTransactions();
         largest.addTopics();
+        largest.addMirrors();
         largest.addSecurity();
         largest.addCluster();
         return largest.requests;
@@ -179,6 +180,25 @@ final class LargestRequests {
         addRejected("PartitionService", Map.of("CancelReassignment", TARGET));
         add("PartitionService/ElectLeaders", each(WIDE_PARTITIONS, i -> "partitions" + partition(i)));
         add("PartitionService/DeleteRecords", TARGET + "before_offset:0");
+    }
+
+    private void addMirrors() {
+        add("MirrorService/ListMirrors", each(2_000, i -> "topics:'" + NAME + i + "'"));
+        add(
+                "MirrorService/ReportMirrors",
+                "reports{" + each(WIDE_PARTITIONS, _ -> "partitions{state:MIRROR_STATE_WAITING detail:'" + NAME + "'}")
+                        + "}");
+        addRejected(
+                "MirrorService",
+                Map.of(
+                        "PutMirror",
+                        "topic:'wide' partitions:1 source{cluster_id:'c' topic_id:'t'}",
+                        "ImportMirrorOffsets",
+                        "group:'g'" + each(10_000, i -> "offsets{target" + partition(i) + "}"),
+                        "ImportMirrorQueue",
+                        "group:'g' topic:'wide'" + each(WIDE_PARTITIONS, i -> "start_offsets:" + i),
+                        "PromoteMirrors",
+                        each(2_000, i -> "topics{topic:'" + NAME + i + "'}")));
     }
 
     private void addSecurity() {

@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -59,6 +60,7 @@ class RequestFuzzTest {
             BackupServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor(),
             FaultServiceGrpc.getServiceDescriptor(),
+            MirrorServiceGrpc.getServiceDescriptor(),
             FetchServiceGrpc.getServiceDescriptor(),
             GroupServiceGrpc.getServiceDescriptor(),
             HealthGrpc.getServiceDescriptor(),

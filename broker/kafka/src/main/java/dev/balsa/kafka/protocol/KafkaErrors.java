@@ -51,7 +51,7 @@ public final class KafkaErrors {
             case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
             case PARTITION_NOT_OWNED -> Errors.STALE_MEMBER_EPOCH;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
-            case LIMIT_EXCEEDED -> Errors.POLICY_VIOLATION;
+            case LIMIT_EXCEEDED, MIRROR_READ_ONLY -> Errors.POLICY_VIOLATION;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case INVALID_PATTERN -> Errors.INVALID_REGULAR_EXPRESSION;
             case UNKNOWN_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;

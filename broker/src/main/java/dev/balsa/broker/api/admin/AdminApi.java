@@ -13,6 +13,7 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -21,16 +22,20 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ListTopicsRequest;
 import dev.balsa.proto.v1.ListTopicsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -256,17 +261,40 @@ public final class AdminApi {
                 + " cannot be transferred directly; move all leaders off a broker with balsa broker drain");
     }
 
-    /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */
-    public CompletableFuture<Long> deleteRecords(RequestContext context, PartitionId partition, long beforeOffset) {
+    /**
+     * Deletes the records before an offset and returns the new log start offset. Served by the partition's leader.
+     *
+     * @param topicId null for any topic of that name
+     */
+    public CompletableFuture<Long> deleteRecords(
+            RequestContext context, PartitionId partition, @Nullable UUID topicId, long beforeOffset) {
         return accessControl.audited(
                 context,
                 "DeleteRecords",
                 AclOperation.DELETE,
                 Resource.topic(partition.topic()),
-                () -> partitions.serve(
-                        partition,
-                        (_, replica, onValue, onFailure) ->
-                                replica.deleteRecords(beforeOffset, onValue::accept, onFailure)));
+                () -> partitions.serve(partition, (_, replica, onValue, onFailure) -> {
+                    Failure rejection = checkDeletion(replica, topicId);
+                    if (rejection == null) {
+                        replica.deleteRecords(beforeOffset, onValue::accept, onFailure);
+                    } else {
+                        onFailure.accept(rejection);
+                    }
+                }));
+    }
+
+    private @Nullable Failure checkDeletion(PartitionReplica replica, @Nullable UUID topicId) {
+        CleanupPolicy cleanup = replica.producePolicy().cleanup();
+        TopicImage topic = metadata.image().topic(replica.topicId());
+        // The source of a mirror may have deleted records under an earlier policy.
+        if (!cleanup.compacts() || cleanup.deletes() || (topic != null && topic.isMirror())) {
+            return PartitionRouter.topicMismatch(replica, topicId);
+        }
+        return Failure.of(
+                ErrorReason.POLICY_VIOLATION,
+                "records of " + replica.partition()
+                        + " cannot be deleted by offset, because its cleanup.policy is compact; write"
+                        + " tombstones, or set cleanup.policy=compact,delete");
     }
 
     /** Logs the warning too, since most responses have no place for one. */

@@ -42,7 +42,8 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
         GroupName.check(group);
     }
 
-    CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos) {
+    /** Submits a request that the caller has authorized. */
+    public CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos) {
         return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
     }
 

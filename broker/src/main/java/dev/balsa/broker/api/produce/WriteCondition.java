@@ -11,12 +11,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param endOffset the offset that the first record must get, or empty for any
  * @param topicId null for any topic of that name
+ * @param isMirror whether the topic must be a mirror, as only the writes of a mirror process require
  */
 public record WriteCondition(
-        OptionalLong endOffset, @Nullable UUID topicId) {
-    public static final WriteCondition NONE = new WriteCondition(OptionalLong.empty(), null);
+        OptionalLong endOffset, @Nullable UUID topicId, boolean isMirror) {
+    public static final WriteCondition NONE = new WriteCondition(OptionalLong.empty(), null, false);
 
     void validate(Acks acks) throws FailureException {
+        if (isMirror && (endOffset.isEmpty() || topicId == null)) {
+            throw FailureException.invalid("a mirror write must be conditional; set expected_end_offset and topic_id");
+        }
         if (endOffset.orElse(0) < 0) {
             throw FailureException.invalid(
                     "expected_end_offset is " + endOffset.getAsLong() + "; use 0 for a new partition, or omit it");

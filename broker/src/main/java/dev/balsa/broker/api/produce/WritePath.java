@@ -126,7 +126,13 @@ final class WritePath {
         List<String> names = request.writes().stream()
                 .map(write -> write.partition().topic())
                 .toList();
-        return Futures.attempt(() -> shared.topics().ensure(access, isCharged ? creatable(access, names) : List.of()))
+        // A new topic cannot have the id that a write requires.
+        List<String> withoutId = request.writes().stream()
+                .filter(write -> write.condition().topicId() == null)
+                .map(write -> write.partition().topic())
+                .toList();
+        return Futures.attempt(
+                        () -> shared.topics().ensure(access, isCharged ? creatable(access, withoutId) : List.of()))
                 .thenApply(failures -> {
                     List<Prepared> writes = prepare(access, request, error, deadlineNanos, isCharged, forwarding);
                     for (int i = 0; i < writes.size(); i++) {
@@ -180,6 +186,9 @@ final class WritePath {
         for (ProduceApi.Write write : request.writes()) {
             PartitionId partition = write.partition();
             Failure denial = request.denial(access, partition.topic());
+            if (denial == null && write.condition().isMirror()) {
+                denial = access.denial(AclOperation.ALTER, Resource.topic(partition.topic()));
+            }
             Target target = router.route(partition, denial == null ? error.of(partition.topic()) : denial);
             prepared.add(
                     switch (remote == null ? target : remote.firstTarget(partition, target)) {

@@ -102,9 +102,12 @@ public final class WriteValidation {
             return rejected(admission, replica, otherTopic, deadlineNanos);
         }
         try {
-            ProducePolicy policy = replica.producePolicy();
-            ByteBuffer bytes = write.payload().batch(policy.batchLimit());
+            ProducePolicy ofTopic = replica.producePolicy();
+            ByteBuffer bytes = write.payload().batch(ofTopic.batchLimit());
             meter.charge(bytes.remaining());
+            ProducePolicy policy = write.condition().isMirror()
+                    ? ofTopic.forMirror(BatchValidator.parse(bytes).recordCount())
+                    : ofTopic;
             RecordBatch batch = BatchValidator.parse(bytes, policy);
             if (!BatchValidator.isExpensive(batch, policy)) {
                 return accepted(

@@ -126,9 +126,10 @@ record RestorePlan(
         RestoreBackupRequest request = job.getRestore();
         Map<String, String> configs = new TreeMap<>(definition.getConfigsMap());
 
+        String name = request.getNewName().isEmpty() ? stored.getName() : request.getNewName();
         boolean keepsFactor = request.getReplicationFactor() == 0;
         return new RestoreRequest.Topic(
-                request.getNewName().isEmpty() ? stored.getName() : request.getNewName(),
+                name,
                 UUID.nameUUIDFromBytes((job.getTopicIdSeed() + stored.getTopicId()).getBytes(StandardCharsets.UTF_8)),
                 keepsFactor ? definition.getReplicationFactor() : request.getReplicationFactor(),
                 keepsFactor,
@@ -139,7 +140,9 @@ record RestorePlan(
                         .map(PartitionBackupSummary::getDescription)
                         .map(object -> new RestoreSource(object.getKey(), object.getSizeBytes(), object.getChecksum()))
                         .toList(),
-                queues);
+                queues,
+                // A mirror fills only the topic that has the name of its source.
+                definition.hasMirror() && name.equals(stored.getName()) ? definition.getMirror() : null);
     }
 
     private static List<MetadataRecord> settings(BackupContents contents, MetadataBackup metadata) throws IOException {

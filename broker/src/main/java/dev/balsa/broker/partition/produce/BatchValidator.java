@@ -47,6 +47,11 @@ public final class BatchValidator {
         if (bytes.remaining() > policy.batchLimit().maxBytes()) {
             throw policy.batchLimit().exceededBy(bytes.remaining()).toException();
         }
+        return parse(bytes);
+    }
+
+    /** Checks only the framing. */
+    public static RecordBatch parse(ByteBuffer bytes) throws FailureException {
         try {
             return RecordBatch.of(bytes);
         } catch (InvalidBatchException e) {
@@ -69,20 +74,25 @@ public final class BatchValidator {
     public CheckedBatch validate(RecordBatch received, ProducePolicy policy) throws FailureException {
         try {
             received.verifyChecksum();
-            received.verifyHeader();
+            if (policy.isMirrored()) {
+                received.verifySparseHeader();
+            } else {
+                received.verifyHeader();
+            }
             if (received.isControl()) {
                 throw invalid(
                         "the batch is marked as a control batch, which this broker does not accept from clients; clear that attribute");
             }
-            RecordBatch batch = received.hasLogAppendTime() || received.hasUnusedAttributes()
-                    ? withCreateTime(received, received.maxTimestampMs())
+            boolean keepsAppendTime = policy.isMirrored() && received.hasLogAppendTime();
+            RecordBatch batch = received.hasLogAppendTime() != keepsAppendTime || received.hasUnusedAttributes()
+                    ? withTimestamp(received, keepsAppendTime, received.maxTimestampMs())
                     : received;
             Scan scan = scanRecords(batch, policy);
-            long maxTimestampMs = scan.maxTimestampMs();
+            long maxTimestampMs = keepsAppendTime ? batch.maxTimestampMs() : scan.maxTimestampMs();
             // Time lookups rely on this field, and kafkajs 2.2.4 writes it too low if only some records have a
             // timestamp.
             if (maxTimestampMs != batch.maxTimestampMs()) {
-                batch = withCreateTime(batch, maxTimestampMs);
+                batch = withTimestamp(batch, keepsAppendTime, maxTimestampMs);
             }
             Recompressor compression = policy.compression();
             if (compression != null && compression.codec() != batch.compressionType()) {
@@ -91,13 +101,15 @@ public final class BatchValidator {
             return new CheckedBatch(
                     batch.bytes(),
                     batch.recordCount(),
+                    batch.offsetCount(),
                     maxTimestampMs,
                     policy.timestampType(),
                     batch.producerId(),
                     batch.producerEpoch(),
                     batch.baseSequence(),
                     batch.lastSequence(),
-                    batch.isTransactional());
+                    batch.isTransactional(),
+                    policy.isMirrored());
         } catch (InvalidBatchException e) {
             throw toFailure(e);
         }
@@ -130,6 +142,10 @@ public final class BatchValidator {
                 recordBytes += reader.lastSizeBytes();
             }
             rules.requireNoViolation();
+            // Some Kafka clients take their position from records, and would never pass a gap that ends a batch.
+            if (policy.isMirrored() && index > 0 && reader.lastOffset() != batch.lastOffset()) {
+                throw invalid("the batch ends in a gap; send those offsets as a batch without records");
+            }
             return new Scan(largestMs, recordBytes);
         } catch (InvalidBatchException e) {
             throw e.problem() == InvalidBatchException.Problem.RECORD ? malformed(index, e) : toFailure(e);
@@ -154,8 +170,9 @@ public final class BatchValidator {
                 .toException();
     }
 
-    private static RecordBatch withCreateTime(RecordBatch batch, long maxTimestampMs) throws InvalidBatchException {
-        return RecordBatch.of(BatchStamp.withTimestamp(batch.bytes(), false, maxTimestampMs));
+    private static RecordBatch withTimestamp(RecordBatch batch, boolean isAppendTime, long maxTimestampMs)
+            throws InvalidBatchException {
+        return RecordBatch.of(BatchStamp.withTimestamp(batch.bytes(), isAppendTime, maxTimestampMs));
     }
 
     private static FailureException toFailure(InvalidBatchException e) {

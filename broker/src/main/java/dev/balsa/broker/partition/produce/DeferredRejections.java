@@ -1,10 +1,12 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.state.WrittenBatch;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -39,6 +41,14 @@ final class DeferredRejections {
     private void add(ProduceWrite write, LongFunction<Failure> failure) {
         write.pipeline().fail();
         unconfirmed.add(new Rejection(write, failure));
+    }
+
+    /** Fails the pipeline at once, and responds when a {@link WriteCheck} has found the error. */
+    static void rejectWhenKnown(ProduceWrite write, CompletableFuture<Failure> rejection) {
+        write.pipeline().fail();
+        var _ = rejection
+                .exceptionally(Futures::failure)
+                .thenAccept(failure -> Callbacks.complete(write.done(), new ProduceOutcome.Rejected(failure)));
     }
 
     /** Call after proposing the batches that precede the added writes, so that the reads wait for them. */

@@ -31,7 +31,7 @@ public final class PartitionEntryFactory extends StampedEntries {
                 index,
                 term,
                 nextOffset(previous),
-                batch.recordCount(),
+                batch.offsetCount(),
                 appendTimeMs,
                 timestampMs,
                 isLogAppendTime ? BatchStamp.withTimestamp(batch.bytes(), true, timestampMs) : batch.bytes());

@@ -56,6 +56,7 @@ public final class ProducePath {
     private final PartitionLeadership leadership;
     private final ProducerDeduplicator deduplicator;
     private final TransactionGate gate;
+    private final WriteCheck check;
     private final PartitionState state;
     private final PendingProduces pending;
     private final DeferredRejections rejections;
@@ -88,7 +89,9 @@ public final class ProducePath {
             CommittedEnd committedEnd,
             PartitionBudgets budgets,
             AbortedMemory.Share abortedMemory,
+            WriteCheck check,
             RareBranches branches) {
+        this.check = check;
         this.brokerBudget = budgets.uncommitted();
         this.producerBudget = budgets.producers();
         this.group = group;
@@ -337,7 +340,7 @@ public final class ProducePath {
         List<Accepted> accepted = new ArrayList<>();
         List<Retry> retries = new ArrayList<>();
         long proposalBytes = 0;
-        long proposalRecords = 0;
+        long proposalOffsets = 0;
         boolean progress = false;
         for (WriteQueue.Item head = queue.peek(); head != null; head = queue.peek()) {
             TransactionGate.Decision admission = admit(head);
@@ -352,11 +355,14 @@ public final class ProducePath {
                         PendingProduces.reject(write, failure);
                     } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
                         write.pipeline().resume();
-                        if (isMismatch(write, proposalRecords)) {
+                        CompletableFuture<Failure> rejection = check.checkWrite(write.batch());
+                        if (rejection != null) {
+                            DeferredRejections.rejectWhenKnown(write, rejection);
+                        } else if (isMismatch(write, proposalOffsets)) {
                             rejections.addMismatch(write);
                         } else if (decide(write, accepted, retries)) {
                             proposalBytes += write.batch().sizeBytes();
-                            proposalRecords += write.batch().recordCount();
+                            proposalOffsets += write.batch().offsetCount();
                         }
                     } else {
                         propose(accepted, retries);
@@ -384,9 +390,9 @@ public final class ProducePath {
     }
 
     /** A retry is exempt from its condition, since the original has moved the end. */
-    private boolean isMismatch(ProduceWrite write, long proposalRecords) {
+    private boolean isMismatch(ProduceWrite write, long proposalOffsets) {
         return write.expectedEndOffset().isPresent()
-                && write.expectedEndOffset().getAsLong() != logEndOffset().orElseThrow() + proposalRecords
+                && write.expectedEndOffset().getAsLong() != logEndOffset().orElseThrow() + proposalOffsets
                 && deduplicator.isNew(write);
     }
 

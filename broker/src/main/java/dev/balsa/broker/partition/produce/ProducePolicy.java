@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxTimestampAheadMs {@code message.timestamp.after.max.ms}; likewise
  * @param cleanup {@code cleanup.policy}; records of a compacted topic need a key
  * @param compression {@code compression.type}; null to keep the producer's codec
+ * @param isMirrored whether the write is that of a mirror, whose batch may have gaps and keeps its timestamps
  */
 public record ProducePolicy(
         int maxMessageBytes,
@@ -39,7 +40,8 @@ public record ProducePolicy(
         long maxTimestampBehindMs,
         long maxTimestampAheadMs,
         CleanupPolicy cleanup,
-        @Nullable Recompressor compression) {
+        @Nullable Recompressor compression,
+        boolean isMirrored) {
     /** Brokers that take batches of this size have the memory for a batch of any size after decompression. */
     private static final int ANY_PAYLOAD_BATCH_BYTES = 16 << 20;
 
@@ -63,7 +65,25 @@ public record ProducePolicy(
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_BEFORE_MAX_MS, configs),
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),
                 defaults.cleanupPolicy(configs),
-                compression(defaults, configs));
+                compression(defaults, configs),
+                /* isMirrored= */ false);
+    }
+
+    /**
+     * Returns the policy for a batch of a mirror. The source has accepted its records, so only the brokers' limits
+     * apply to them. A batch that the mirror can split must still fit the topic's limit.
+     */
+    public ProducePolicy forMirror(int recordCount) {
+        return new ProducePolicy(
+                recordCount > 1 ? maxMessageBytes : Integer.MAX_VALUE,
+                Integer.MAX_VALUE,
+                replicaLimit,
+                TimestampType.CREATE_TIME,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                cleanup,
+                recordCount == 0 ? null : compression,
+                /* isMirrored= */ true);
     }
 
     private static @Nullable Recompressor compression(TopicDefaults defaults, Map<String, String> configs) {

@@ -72,13 +72,15 @@ final class RecordRules {
         if (isCompressed && reader.lastSizeBytes() > policy.maxDecompressedBytes()) {
             return Violation.TOO_LARGE;
         }
-        if (policy.cleanup().compacts() && !reader.lastHasKey()) {
+        if (policy.cleanup().compacts() && !reader.lastHasKey() && !policy.isMirrored()) {
             return Violation.NO_KEY;
         }
         if (reader.lastHeaderCount() > BatchValidator.MAX_HEADERS) {
             return Violation.HEADERS;
         }
-        if (policy.timestampType() != TimestampType.CREATE_TIME || timestampMs == RecordBatch.NO_TIMESTAMP) {
+        if (policy.isMirrored()
+                || policy.timestampType() != TimestampType.CREATE_TIME
+                || timestampMs == RecordBatch.NO_TIMESTAMP) {
             return null;
         }
         if (timestampMs > nowMs) {

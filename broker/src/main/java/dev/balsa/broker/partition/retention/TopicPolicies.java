@@ -47,17 +47,20 @@ public final class TopicPolicies {
 
     /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
     private RetentionPolicy policy(TopicImage topic, MetadataImage image) {
-        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs(), topicDefaults.of(image));
+        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic, topicDefaults.of(image));
     }
 
-    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults) {
+    private static RetentionPolicy policy(TopicImage topic, TopicDefaults defaults) {
+        Map<String, String> configs = topic.configs();
         CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
         long retentionBytes = cleanup.deletes()
                 ? Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.RETENTION_BYTES, configs))
                 : RetentionPolicy.UNLIMITED;
+        // The log start of a mirror follows that of its source.
+        boolean deletes = cleanup.deletes() && !topic.isMirror();
         return new RetentionPolicy(
-                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_MS, configs) : RetentionPolicy.UNLIMITED,
-                retentionBytes,
+                deletes ? defaults.valueOf(TopicOption.RETENTION_MS, configs) : RetentionPolicy.UNLIMITED,
+                deletes ? retentionBytes : RetentionPolicy.UNLIMITED,
                 segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
                 cleanup.compacts() ? compaction(configs, defaults) : null,

@@ -229,7 +229,8 @@ public final class DeadLetterWriter implements DeadLetterSink {
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 policy.cleanup(),
-                policy.compression());
+                policy.compression(),
+                /* isMirrored= */ false);
     }
 
     private static Failure explain(DeadLetter deadLetter, Failure cause) {

@@ -6,13 +6,14 @@ import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.partition.ReplicaContext;
 import dev.balsa.broker.partition.state.StateSection;
 import dev.balsa.broker.queue.state.QueueSection;
+import java.util.Optional;
 
 /** Adds queues to every partition replica, and holds what they share within a broker. */
 public record QueueFeature(QueuePolicies policies, DeadLetterSink deadLetters, QueueMemory memory)
         implements PartitionFeature {
     @Override
-    public StateSection newSection() {
-        return new QueueSection();
+    public Optional<StateSection> newSection() {
+        return Optional.of(new QueueSection());
     }
 
     @Override

@@ -205,10 +205,11 @@ public final class DecisionRound {
             case GroupRequest.EndTransaction end -> TransactionalOffsetDecider.end(state, end);
             case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set, catalog);
             case GroupRequest.ImportOffsets imported -> OffsetDecider.importOffsets(imported, catalog);
+            case GroupRequest.ReplaceOffsets replace -> OffsetDecider.replace(state, replace, catalog);
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
             case GroupRequest.CheckTopics check -> checkTopics(check.group());
-            case GroupRequest.ExpireOffsets forget -> offsets.expireOffsets(state, forget);
+            case GroupRequest.ExpireOffsets forget -> offsets.expireOffsets(state, forget, catalog);
             case GroupRequest.ExpireTopics forget -> offsets.expireTopics(state, forget, catalog);
         };
     }
@@ -279,7 +280,9 @@ public final class DecisionRound {
         if (group.emptySinceMs() <= cutoffMs
                 && (group.offsets().isEmpty()
                         || !requests.isEmpty()
-                        || group.offsets().values().stream().anyMatch(offset -> offset.committedAtMs() <= cutoffMs))) {
+                        || group.offsets().entrySet().stream()
+                                .anyMatch(entry ->
+                                        catalog.retainedSinceMs(entry.getKey(), entry.getValue()) <= cutoffMs))) {
             requests.add(new GroupRequest.ExpireOffsets(group.name(), logTimeMs));
         }
         return requests;

@@ -293,6 +293,22 @@ public sealed interface GroupRequest {
     /** Sets offsets from a backup, whatever the group's members. Their topics must still be under restore. */
     record ImportOffsets(String group, SortedMap<PartitionKey, CommittedOffset> offsets) implements GroupRequest {}
 
+    /** Replaces offsets of a group without members, all or none, if they have not changed since the caller's read. */
+    record ReplaceOffsets(String group, List<Replacement> replacements) implements GroupRequest {
+        /**
+         * @param expectedOffset empty if the group must have none
+         * @param expectedCommittedAtMs tells a new commit of the same offset from the one that the caller has read
+         */
+        public record Replacement(Commit.Offset offset, OptionalLong expectedOffset, long expectedCommittedAtMs) {
+            boolean expects(@Nullable CommittedOffset present) {
+                return present == null
+                        ? expectedOffset.isEmpty()
+                        : expectedOffset.equals(OptionalLong.of(present.offset()))
+                                && expectedCommittedAtMs == present.committedAtMs();
+            }
+        }
+    }
+
     record RemoveOffsets(String group, List<PartitionKey> partitions) implements GroupRequest {
         public RemoveOffsets {
             partitions = List.copyOf(partitions);

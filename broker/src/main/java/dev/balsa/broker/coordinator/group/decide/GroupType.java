@@ -43,6 +43,7 @@ public enum GroupType {
                 case GroupRequest.Commit _,
                         GroupRequest.CommitInTransaction _,
                         GroupRequest.SetOffsets _,
+                        GroupRequest.ReplaceOffsets _,
                         GroupRequest.RemoveOffsets _,
                         GroupRequest.RemoveGroup _,
                         GroupRequest.RevokeAll _ -> throw GroupErrors.notConsumerGroup(ErrorReason.UNKNOWN_GROUP, name);

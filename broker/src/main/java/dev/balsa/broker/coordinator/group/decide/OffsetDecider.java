@@ -240,6 +240,30 @@ final class OffsetDecider {
         return Decision.of(List.of(new OffsetsCommitted(request.group(), request.offsets())));
     }
 
+    static Decision replace(GroupsState state, GroupRequest.ReplaceOffsets request, TopicCatalog catalog)
+            throws FailureException {
+        Group group = state.group(request.group());
+        if (group != null && !group.members().isEmpty()) {
+            throw GroupErrors.notEmpty(group);
+        }
+        List<GroupRequest.Commit.Offset> offsets = new ArrayList<>();
+        for (GroupRequest.ReplaceOffsets.Replacement replacement : request.replacements()) {
+            PartitionKey partition = resolve(replacement.offset(), catalog);
+            if (isPending(state, request.group(), partition)) {
+                throw GroupErrors.unstable().toException();
+            }
+            if (!replacement.expects(catalog.committed(group, partition))) {
+                throw new FailureException(
+                        ErrorReason.OFFSET_MISMATCH, "an offset of the group has changed; fetch its offsets again");
+            }
+            offsets.add(replacement.offset());
+        }
+        return commit(
+                state,
+                new GroupRequest.Commit(request.group(), "", "", /* memberEpoch= */ 0, /* sequence= */ 0, offsets),
+                catalog);
+    }
+
     static Decision remove(GroupsState state, GroupRequest.RemoveOffsets remove, TopicCatalog catalog)
             throws FailureException {
         if (remove.partitions().stream().anyMatch(partition -> isPending(state, remove.group(), partition))) {
@@ -302,7 +326,7 @@ final class OffsetDecider {
         return removal(group, deleted);
     }
 
-    Decision expireOffsets(GroupsState state, GroupRequest.ExpireOffsets request) {
+    Decision expireOffsets(GroupsState state, GroupRequest.ExpireOffsets request, TopicCatalog catalog) {
         Group group = state.group(request.group());
         if (group == null || !group.members().isEmpty()) {
             return Decision.NO_OP;
@@ -310,7 +334,7 @@ final class OffsetDecider {
         long cutoffMs = request.logTimeMs() - settings.offsetRetentionMs();
         SortedSet<PartitionKey> expired = new TreeSet<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
-            if (Math.max(entry.getValue().committedAtMs(), group.emptySinceMs()) <= cutoffMs
+            if (Math.max(catalog.retainedSinceMs(entry.getKey(), entry.getValue()), group.emptySinceMs()) <= cutoffMs
                     && !isPending(state, group.name(), entry.getKey())) {
                 expired.add(entry.getKey());
             }
@@ -335,7 +359,7 @@ final class OffsetDecider {
         group.offsets().forEach((partition, offset) -> {
             if (request.topicIds().contains(partition.topicId())
                     && !subscribed.containsKey(partition.topicId())
-                    && offset.committedAtMs() <= cutoffMs
+                    && catalog.retainedSinceMs(partition, offset) <= cutoffMs
                     && !isPending(state, group.name(), partition)) {
                 expired.add(partition);
             }

@@ -38,6 +38,11 @@ public interface TopicCatalog {
         return stored == null ? null : stored.limitedBy(truncations(partition));
     }
 
+    /** The time from which the retention of an offset counts. In a mirror topic, it starts with the promotion. */
+    default long retainedSinceMs(PartitionKey partition, CommittedOffset offset) {
+        return offset.committedAtMs();
+    }
+
     /** Whether the topic exists, and is being restored from a backup. */
     default boolean isRestoring(UUID topicId) {
         return false;

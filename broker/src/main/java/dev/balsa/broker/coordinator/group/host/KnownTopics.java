@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
@@ -73,13 +74,21 @@ public final class KnownTopics implements MetadataListener {
                         .equals(current.catalog().image().dynamicConfigs())
                 && delta.replicaChanges().stream().noneMatch(change -> isTruncated(change.assignment()))
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
-            boolean hasSameQueues =
-                    delta.image().queues().equals(current.catalog().image().queues());
-            current = new VersionedCatalog(version, hasSameQueues ? current.catalog() : new Catalog(delta.image()));
+            MetadataImage known = current.catalog().image();
+            boolean isSame = delta.image().queues().equals(known.queues())
+                    && mirrors(delta.image()).equals(mirrors(known));
+            current = new VersionedCatalog(version, isSame ? current.catalog() : new Catalog(delta.image()));
         } else {
             current = new VersionedCatalog(version, new Catalog(delta.image()));
             listeners.forEach(Runnable::run);
         }
+    }
+
+    private static List<UUID> mirrors(MetadataImage image) {
+        return image.topics().values().stream()
+                .filter(TopicImage::isMirror)
+                .map(TopicImage::id)
+                .toList();
     }
 
     private boolean isTruncated(PartitionAssignment changed) {
@@ -125,6 +134,17 @@ public final class KnownTopics implements MetadataListener {
                             || partition.partition() >= topic.partitions().size()
                     ? List.of()
                     : topic.partitions().get(partition.partition()).truncations();
+        }
+
+        @Override
+        public long retainedSinceMs(PartitionKey partition, CommittedOffset offset) {
+            TopicImage topic = image.topic(partition.topicId());
+            if (topic == null || topic.mirror() == null) {
+                return offset.committedAtMs();
+            }
+            return topic.isMirror()
+                    ? Long.MAX_VALUE
+                    : Math.max(offset.committedAtMs(), topic.mirror().getPromotedAtMs());
         }
 
         @Override

@@ -1,0 +1,101 @@
+package dev.balsa.broker.mirror;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.MirrorErrors;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.partition.ReplicaComponent;
+import dev.balsa.broker.partition.ReplicaContext;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.runtime.NextTick;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets only a mirror write to a mirror topic, and only clients write to any other. Event loop only.
+ *
+ * <p>No mirrored batch follows a batch that a client wrote after the promotion. If this leader appended the client's
+ * batch, its metadata has the promotion. If an earlier leader did, the promotion was committed before this term began,
+ * and a leader accepts mirrored batches only after it has confirmed its metadata in its own term.
+ */
+final class WriteFence implements ReplicaComponent {
+    private static final long RETRY_MS = 50;
+
+    private final ReplicaContext replica;
+    private final MetadataSource metadata;
+
+    /** The latest term in which this replica has confirmed its metadata as the leader. */
+    private int confirmedTerm = -1;
+
+    /** The metadata version that {@link #isMirror} is from, which saves each write a lookup. */
+    private long version = -1;
+
+    private boolean isMirror;
+
+    WriteFence(ReplicaContext replica, MetadataSource metadata) {
+        this.replica = replica;
+        this.metadata = metadata;
+    }
+
+    @Override
+    public void onBecomeLeader() {
+        if (isMirror()) {
+            var _ = confirm();
+        }
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Failure> checkWrite(CheckedBatch batch) {
+        boolean isMirrored = batch.isMirrored();
+        boolean isAllowed =
+                isMirrored ? isMirror() && confirmedTerm == replica.leadership().term() : !isMirror();
+        // Applications treat the rejection as fatal, so it must not come from stale metadata.
+        return isAllowed ? null : confirm().thenApply(isCurrent -> rejection(isMirrored, isCurrent));
+    }
+
+    private Failure rejection(boolean isMirrored, boolean isCurrent) {
+        String topic = replica.partition().topic();
+        if (isCurrent && isMirrored != isMirror()) {
+            return isMirrored ? MirrorErrors.notMirror(topic) : MirrorErrors.readOnly(topic);
+        }
+        return Failure.of(
+                        ErrorReason.NO_LEADER,
+                        "the leader of " + replica.partition() + " has to confirm with the active controller whether"
+                                + " the topic is a read-only mirror; nothing was written, try again shortly")
+                .withRetryAfterMs(RETRY_MS);
+    }
+
+    /** Completes on the event loop, with whether the metadata is current. */
+    private CompletableFuture<Boolean> confirm() {
+        int term = replica.leadership().term();
+        return replica.broker()
+                .retention()
+                .metadataBarrier()
+                .get()
+                .thenApplyAsync(
+                        isCurrent -> {
+                            if (isCurrent) {
+                                confirmedTerm = Math.max(confirmedTerm, term);
+                            }
+                            return isCurrent;
+                        },
+                        replica.group()::execute);
+    }
+
+    private boolean isMirror() {
+        MetadataImage image = metadata.image();
+        if (image.version() != version) {
+            TopicImage topic = image.topic(replica.log().descriptor().topicId());
+            isMirror = topic != null && topic.isMirror();
+            version = image.version();
+        }
+        return isMirror;
+    }
+
+    @Override
+    public NextTick tick(long nowNanos) {
+        return NextTick.NEVER;
+    }
+}
