@@ -56,4 +56,4 @@ def kafka_python(bootstrap, topic, name):
     consumer.close()
 
 
-(confluent if sys.argv[3].startswith("confluent") else kafka_python)(*sys.argv[1:])
+(confluent if "confluent" in sys.argv[3] else kafka_python)(*sys.argv[1:])

@@ -17,6 +17,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import sparse
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import PORT, ROOT, Cluster, Failure, Program, check
@@ -84,19 +85,25 @@ class Writer(threading.Thread):
             self.count += 1
 
 
+def echo_clients(topic, prefix=""):
+    """Starts every echo client, in a group named by the prefix and the client."""
+    javac(KAFKA_3, HERE / "Echo.java")
+    os.environ["NODE_PATH"] = str(CLIENTS / "js" / "node_modules")
+    consumers = {
+        name: java(name, class_path, "Echo", cluster.kafka, topic, prefix + name, *options)
+        for name, class_path, options in (
+            ("java-4.4", KAFKA_4, []), ("java-4.4-kip-848", KAFKA_4, ["group.protocol", "consumer"]), ("java-3.9", KAFKA_3, []))}
+    for name in ("confluent-kafka", "confluent-kafka-kip-848", "kafka-python"):
+        consumers[name] = Program(name, sys.executable, HERE / "echo.py", cluster.kafka, topic, prefix + name)
+    consumers["kafkajs"] = Program("kafkajs", "node", HERE / "echo.js", cluster.kafka, topic, prefix + "kafkajs")
+    return consumers
+
+
 def clients():
     """Every client writes to one topic and reads all of it, while a leader that is also their coordinator is killed."""
     topic = "shared"
     create_topic(topic, 6)
-    javac(KAFKA_3, HERE / "Echo.java")
-    os.environ["NODE_PATH"] = str(CLIENTS / "js" / "node_modules")
-    consumers = {
-        name: java(name, class_path, "Echo", cluster.kafka, topic, name, *options)
-        for name, class_path, options in (
-            ("java-4.4", KAFKA_4, []), ("java-4.4-kip-848", KAFKA_4, ["group.protocol", "consumer"]), ("java-3.9", KAFKA_3, []))}
-    for name in ("confluent-kafka", "confluent-kafka-kip-848", "kafka-python"):
-        consumers[name] = Program(name, sys.executable, HERE / "echo.py", cluster.kafka, topic, name)
-    consumers["kafkajs"] = Program("kafkajs", "node", HERE / "echo.js", cluster.kafka, topic, "kafkajs")
+    consumers = echo_clients(topic)
     producers = dict(consumers)
     # Without -E, kcat exits as soon as any connection breaks.
     consumers["kcat"] = kcat("-G", "kcat", "-X", "auto.offset.reset=earliest", "-E", "-u", "-f", r"%p\t%o\t%T\t%k\t%s\t%h\n", topic)
@@ -464,6 +471,48 @@ def queues():
     return f"{len(values('record_data', *workers))} records delivered, {len(accepted)} of them confirmed as accepted"
 
 
+def gaps():
+    """Every client reads a mirrored log with gaps of billions of offsets, and reaches lag 0."""
+    topic = sparse.SparseTopic("gaps")
+    topic.gap(3)
+    topic.write({7: "a", 2_000_000_000: "b"}, 1_000, sparse.GZIP | sparse.LOG_APPEND_TIME)
+    topic.gap(20)
+    topic.write({1: "c", 2_000_000_000: "d"}, 2_000)
+    topic.write({1: "d"}, 3_000)
+    topic.gap(2)
+    consumers = echo_clients(topic.name, "gaps-")
+    consumers["grpc"] = cluster.balsa("consume", topic.name, "--group", "gaps-grpc", "--from", "earliest", "--format", r"%p\t%o\t%T\t%k\t%v\t\n")
+    consumers["kcat"] = kcat(
+        "-G", "gaps-kcat", "-X", "auto.offset.reset=earliest", "-X", "isolation.level=read_uncommitted", "-u", "-f", r"%p\t%o\t%T\t%k\t%s\t\n", topic.name)
+    for consumer in consumers.values():
+        consumer.until("it read the first records", lambda: len(consumer.lines) >= len(topic.lines))
+    topic.write({5: "e"})
+    topic.gap(1)
+
+    def committed(name):
+        offsets = sparse.call("OffsetService/FetchOffsets", group="gaps-" + name).get("offsets", [])
+        return [int(offset["offset"]) for offset in offsets]
+
+    for name, consumer in consumers.items():
+        consumer.until("it read every record", lambda: len(consumer.lines) >= len(topic.lines))
+        check(consumer.lines == topic.lines, f"{name} read {consumer.lines}")
+        # kafkajs commits only records, on Kafka too.
+        if name != "kafkajs":
+            consumer.until("it committed the end offset", lambda: committed(name) == [topic.end])
+        consumer.finish(terminate=name in ("grpc", "kcat"))
+    offsets = [line.split("\t")[1] for line in topic.lines]
+    check(read_natively(topic.name, "%o") == offsets, "balsa consume --until-end read other offsets")
+    check(kcat("-C", "-t", topic.name, "-e", "-f", r"%o\n").finish() == offsets, "kcat -e read other offsets")
+
+    sparse.call("MirrorService/PromoteMirrors", topics=[{"topic": topic.name, "topicId": topic.id, "endOffsets": [topic.end]}])
+    cluster.balsa("queue", "create", "gaps-queue", topic.name, "--from", "earliest").finish()
+    worker = tool("consumer.ConsoleShareConsumer", "--bootstrap-server", cluster.kafka, "--topic", topic.name, "--group", "gaps-queue")
+    worker.until("the backlog was 0", lambda: worker.lines.count("v") == len(offsets) and int(
+        sparse.call("QueueService/DescribeQueue", group="gaps-queue")["queues"][0]["counts"]["backlog"]) == 0)
+    worker.finish(terminate=True)
+    return f"{len(consumers)} consumers and a share group passed {topic.end} offsets"
+
+
 def ports():
     """Each protocol goes to each wrong port of one broker, whose log must name the right one."""
     log = cluster.directory / "broker-1" / "server.log"
@@ -530,7 +579,7 @@ def examples():
 
 
 def main():
-    parts = {part.__name__: part for part in (clients, verifiable, tools, administration, partitions, queues, ports, examples)}
+    parts = {part.__name__: part for part in (clients, verifiable, tools, administration, partitions, queues, gaps, ports, examples)}
     names = sys.argv[3:] or list(parts)
     if not set(names) <= set(parts):
         sys.exit(f"error: the parts are {', '.join(parts)}")

@@ -197,7 +197,7 @@ public final class PartitionPositions {
         // A limit of one byte reads exactly one batch.
         replica.read(new ReadRequest(offset, 1, true, 0, Isolation.READ_UNCOMMITTED, outcome -> {
             switch (outcome) {
-                // The read has passed a gap at the end of the compacted prefix.
+                // The read has passed only offsets without records.
                 case ReadOutcome.Found found
                 when found.batches().isEmpty() && found.nextOffset() > offset ->
                     readAge(replica, found.nextOffset(), onValue, onFailure);

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class ReadPath {
     private static final Logger LOG = LoggerFactory.getLogger(ReadPath.class);
     private static final long THROTTLE_RETRY_MS = 100;
-    /** Read at least this much where batches may be aborted, so that a small limit does not crawl through them. */
+    /** Read at least this much among aborted or empty batches, so that a small limit does not crawl through them. */
     private static final int MIN_SCAN_BYTES = 64 << 10;
 
     private final RaftGroup group;
@@ -307,7 +307,8 @@ public final class ReadPath {
             readRemote(request);
         } else {
             // Memory may hold aborted batches that the compacted prefix omits, and whose ranges are gone.
-            List<StoredEntry> entries = isCompacted(request) ? List.of() : fromMemory(request);
+            List<StoredEntry> entries =
+                    isCompacted(request) ? List.of() : fromMemory(request.offset(), scanBytes(request));
             if (!entries.isEmpty()) {
                 complete(request, StoredEntries.of(entries));
             } else if (isCompacted(request) || request.offset() < log.storedOffset()) {
@@ -456,13 +457,16 @@ public final class ReadPath {
     }
 
     /** Returns cached entries starting with the one that contains the offset, or none if it is not cached. */
-    private List<StoredEntry> fromMemory(ReadRequest request) {
-        long index = recent.indexOf(request.offset());
-        return index < 0
+    private List<StoredEntry> fromMemory(long offset, int scanBytes) {
+        long index = recent.indexOf(offset);
+        List<StoredEntry> entries = index < 0
                 ? List.of()
-                : group.inMemory(index, appliedIndex, scanBytes(request)).stream()
+                : group.inMemory(index, appliedIndex, scanBytes).stream()
                         .map(StoredEntry::of)
                         .toList();
+        return scanBytes < MIN_SCAN_BYTES && SparseBatches.hasGap(entries)
+                ? fromMemory(offset, MIN_SCAN_BYTES)
+                : entries;
     }
 
     private int scanBytes(ReadRequest request) {
@@ -518,6 +522,10 @@ public final class ReadPath {
     /** Returns empty if the read must be repeated, because another large one has not been charged yet. */
     private Optional<StoredEntries> readWithPermit(long offset, int scanBytes) throws IOException {
         StoredEntries entries = SparseBatches.from(offset, log.readFromOffset(offset, scanBytes));
+        if (scanBytes < MIN_SCAN_BYTES && SparseBatches.hasGap(entries.list())) {
+            entries.close();
+            return readWithPermit(offset, MIN_SCAN_BYTES);
+        }
         if (isLarge(entries) && !coldReads.largeReads().tryTake(clock.nanos())) {
             entries.close();
             return Optional.empty();
@@ -572,12 +580,11 @@ public final class ReadPath {
                 : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
-        boolean hasOmittedEntries = false;
+        boolean hasProgressEntries = false;
         long nextOffset = minNextOffset;
         for (StoredEntry entry : entries.list()) {
             long entryEnd = entry.header().nextOffset();
-            hasOmittedEntries |=
-                    entry.header().kind().isProgress() || entry.header().isGap();
+            hasProgressEntries |= entry.header().kind().isProgress();
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {
                 continue;
             }
@@ -597,11 +604,13 @@ public final class ReadPath {
             nextOffset = entryEnd;
         }
         boolean isLargeBatchUnused = batches.isEmpty() && payloadBytes(entries) > Entry.MAX_RESIDENT_BYTES;
-        long discardedBytes = request.isolation() == Isolation.READ_COMMITTED || isLargeBatchUnused
+        long discardedBytes = request.isolation() == Isolation.READ_COMMITTED
+                        || isLargeBatchUnused
+                        || SparseBatches.hasGap(entries.list())
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
         StoredEntries memory = entries;
-        if (discardedBytes > sizeBytes || (hasOmittedEntries && sizeBytes < request.maxBytes() / 2)) {
+        if (discardedBytes > sizeBytes || (hasProgressEntries && sizeBytes < request.maxBytes() / 2)) {
             // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
             batches.replaceAll(ReadPath::copy);
             entries.close();

@@ -12,17 +12,27 @@ import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Handles a read that begins in a batch whose remaining records compaction has removed. A client that takes its
- * position from records would get that batch again for each of its offsets, and a mirrored batch can have billions.
- * Decompresses, so it does not run on an event loop.
- */
+/** Finds the batches of a read that have no record for the reader. */
 final class SparseBatches {
     private static final int WINDOW_BYTES = 16 << 10;
 
     private SparseBatches() {}
 
-    /** Replaces the first batch by an empty one if all its records precede the offset. */
+    /** Whether any of the entries is a batch without records. */
+    static boolean hasGap(List<StoredEntry> entries) {
+        for (StoredEntry entry : entries) {
+            if (entry.header().isGap()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Replaces the first batch by an empty one if compaction has removed its records from the offset on. A client that
+     * takes its position from records would get it again for each of its offsets, and a mirrored batch can have
+     * billions. Decompresses, so it does not run on an event loop.
+     */
     static StoredEntries from(long offset, StoredEntries read) {
         if (read.list().isEmpty() || !endsBefore(read.list().getFirst(), offset)) {
             return read;

@@ -200,6 +200,12 @@ final class BatchCache {
         return span;
     }
 
+    /** Returns the end of the gap at this offset as far as the cache knows it, or else the offset. Starts no read. */
+    long knownGapEnd(long offset) {
+        Span span = find(offset);
+        return span != null && span.batch == null ? span.endOffset : offset;
+    }
+
     private @Nullable Span find(long offset) {
         Map.Entry<Long, Span> floor = spans.floorEntry(offset);
         return floor != null && floor.getValue().endOffset > offset ? floor.getValue() : null;

@@ -187,6 +187,7 @@ final class QueueLeaderState {
                 watches.wakeAll();
             }
         }
+        selector.passFinalGap();
         selector.cache().endRound();
         boolean isExceeded = working.chargedShare().isExceeded();
         if (remembersMany() && (clock.nanos() >= forgetNanos || isExceeded)) {

@@ -131,6 +131,14 @@ final class RecordSelector {
         return null;
     }
 
+    /** Passes a known gap at the end of the log, so that the backlog ends even if no consumer asks for more. */
+    void passFinalGap() {
+        long offset = state.nextOffset();
+        if (offset < endOffset() && cache.knownGapEnd(offset) == endOffset()) {
+            working.change(new QueueChange.Finish(offset, endOffset(), outcomeOfGap(offset)));
+        }
+    }
+
     private void finishDeleted(RecordRange range) {
         working.finish(range, range.deliveryCount() == 0 ? outcomeOfGap(range.firstOffset()) : RecordOutcome.EXPIRED);
     }

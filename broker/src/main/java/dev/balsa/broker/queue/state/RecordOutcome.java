@@ -9,6 +9,6 @@ public enum RecordOutcome {
     EXPIRED,
     /** Deleted from the topic while it awaited its dead letter. */
     LOST,
-    /** Aborted, or compacted away before its first delivery. */
+    /** Aborted, not mirrored, or compacted away before its first delivery. */
     SKIPPED
 }
