@@ -15,6 +15,7 @@ import dev.balsa.cli.local.UpCommand;
 import dev.balsa.cli.log.LogCommand;
 import dev.balsa.cli.membership.BrokerCommand;
 import dev.balsa.cli.membership.ControllerCommand;
+import dev.balsa.cli.mirror.MirrorCommand;
 import dev.balsa.cli.partition.PartitionCommand;
 import dev.balsa.cli.perf.PerfCommand;
 import dev.balsa.cli.profile.ProfileCommand;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
             ClusterCommand.class,
             DoctorCommand.class,
             BackupCommand.class,
+            MirrorCommand.class,
             ConfigCommand.class,
             BrokerCommand.class,
             ControllerCommand.class,

@@ -18,8 +18,8 @@ final class CommandList implements IHelpSectionRenderer {
                     "topic produce consume search group queue transaction profile doctor"),
             new Section(
                     "Run a cluster",
-                    "up down local server cluster broker controller partition config backup user acl quota certificate"
-                            + " log"),
+                    "up down local server cluster broker controller partition config backup mirror user acl quota"
+                            + " certificate log"),
             new Section("Measure and check Balsa itself", "perf verify chaos simulate"));
 
     @Override

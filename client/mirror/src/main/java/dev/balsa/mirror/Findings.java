@@ -1,7 +1,11 @@
 package dev.balsa.mirror;
 
+import dev.balsa.proto.v1.MirrorTopic;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The result of a plan, a verification or a promotion.
@@ -18,6 +22,26 @@ public record Findings(
         long comparedRecords,
         List<String> notes,
         List<String> problems) {
+    /** Returns findings to which a command adds. */
+    static Findings empty() {
+        return new Findings(new ArrayList<>(), new ArrayList<>(), 0, new ArrayList<>(), new ArrayList<>());
+    }
+
+    void add(MirrorTopic mirror, Action action, long lagOffsets) {
+        topics.add(new TopicResult(
+                mirror.getTopic(), mirror.getPartitions(), action, lagOffsets, new TreeMap<>(mirror.getConfigsMap())));
+    }
+
+    /** Returns an immutable copy without repeated lines. */
+    Findings finish(long equalRecords) {
+        return new Findings(
+                topics.stream().sorted(Comparator.comparing(TopicResult::topic)).toList(),
+                List.copyOf(groups),
+                equalRecords,
+                notes.stream().distinct().toList(),
+                problems.stream().distinct().toList());
+    }
+
     /** What a plan would do with a topic, or what another command has done. */
     public enum Action {
         CREATE,

@@ -158,9 +158,31 @@ class ModuleDependencyTest {
         noClasses()
                 .that()
                 .resideOutsideOfPackage(Product.KAFKA)
+                .and()
+                .haveNameNotMatching("dev[.]balsa[.]mirror[.]Kafka.*")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(Product.KAFKA, "org.apache.kafka..")
+                .check(Product.CLASSES);
+    }
+
+    @Test
+    void mirrorIsAClientOfBothClusters() {
+        noClasses()
+                .that()
+                .resideInAPackage("dev.balsa.mirror..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        Product.RAFT,
+                        Product.LOG,
+                        Product.BROKER,
+                        Product.KAFKA,
+                        Product.CLI,
+                        "org.apache.kafka..internal*..",
+                        "org.apache.kafka.common.message..",
+                        "org.apache.kafka.common.protocol..",
+                        "org.apache.kafka.common.requests..")
                 .check(Product.CLASSES);
     }
 

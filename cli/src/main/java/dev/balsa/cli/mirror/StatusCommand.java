@@ -1,0 +1,48 @@
+package dev.balsa.cli.mirror;
+
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Table;
+import dev.balsa.cli.Units;
+import dev.balsa.mirror.MirrorAdmin;
+import dev.balsa.mirror.ThreadScheduler;
+import dev.balsa.mirror.TopicStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "status",
+        description =
+                "Shows the state and lag of mirror topics, as last reported. Needs no source. Exits with 10 unless all are copying or promoted, and with 3 if there is none.",
+        footer = {"", "Example:", "  balsa mirror status"})
+final class StatusCommand extends CopyCommand {
+    @Override
+    int run(ThreadScheduler scheduler) throws IOException {
+        List<TopicStatus> topics = withAdmin(scheduler, MirrorAdmin::status);
+        if (topics.isEmpty()) {
+            terminal.result(topics, "No topic is a mirror. Start with `balsa mirror plan`.");
+            return ExitCode.NOT_FOUND;
+        }
+        terminal.result(topics, lines(topics));
+        return topics.stream().allMatch(TopicStatus::isHealthy) ? ExitCode.OK : ExitCode.UNHEALTHY;
+    }
+
+    static List<String> lines(List<TopicStatus> topics) {
+        Table table = new Table("TOPIC", "PARTITIONS", "STATE", "LAG", "REPORT AGE");
+        for (TopicStatus topic : topics) {
+            table.row(
+                    topic.topic(),
+                    topic.partitions(),
+                    word(topic.state()),
+                    lag(topic.lagOffsets()),
+                    topic.reportAgeMs() < 0 ? "-" : Units.printMs(topic.reportAgeMs()));
+        }
+        return Stream.concat(
+                        table.lines().stream(),
+                        topics.stream()
+                                .flatMap(topic -> topic.details().stream())
+                                .distinct())
+                .toList();
+    }
+}

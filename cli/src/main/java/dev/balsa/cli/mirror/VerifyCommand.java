@@ -1,0 +1,23 @@
+package dev.balsa.cli.mirror;
+
+import dev.balsa.mirror.Findings;
+import dev.balsa.mirror.Mirror;
+import dev.balsa.mirror.ThreadScheduler;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "verify",
+        description =
+                "Compares every record, the options and the groups' offsets with the source, which may be in use. Exits with 4 if they differ.",
+        footer = {"", "Example:", "  balsa mirror verify --source kafka:9092"})
+final class VerifyCommand extends SourceCommand {
+    @Override
+    int run(ThreadScheduler scheduler) throws IOException {
+        Findings findings = withMirror(scheduler, Mirror::verify);
+        return show(
+                findings,
+                "The copy matches the source: " + findings.comparedRecords() + " records are equal.",
+                "The copy differs from the source; see also `balsa mirror status`.");
+    }
+}

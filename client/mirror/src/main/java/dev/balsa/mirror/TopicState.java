@@ -1,0 +1,126 @@
+package dev.balsa.mirror;
+
+import dev.balsa.mirror.Source.Option;
+import dev.balsa.mirror.Source.Topic;
+import dev.balsa.proto.v1.MirrorTopic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What the process knows about one mirror topic. A copy that is created again gets a new instance. */
+final class TopicState {
+    private final MirrorSettings.Tuning tuning;
+    private final List<PartitionState> partitions = new ArrayList<>();
+    private MirrorTopic mirror;
+    private Map<String, Option> sourceOptions = Map.of();
+    private @Nullable String lossCause;
+    private long lostAtMs;
+    private boolean isLost;
+
+    TopicState(MirrorTopic mirror, MirrorSettings.Tuning tuning) {
+        this.tuning = tuning;
+        this.mirror = mirror;
+        update(mirror);
+    }
+
+    /** Returns the remedy for a copy that cannot continue. */
+    String copyAgain() {
+        return "delete the copy with `balsa topic delete " + name() + "`, and the mirror copies it again";
+    }
+
+    void update(MirrorTopic latest) {
+        mirror = latest;
+        while (partitions.size() < latest.getPartitions()) {
+            partitions.add(new PartitionState(this, partitions.size(), tuning));
+        }
+    }
+
+    MirrorTopic mirror() {
+        return mirror;
+    }
+
+    String name() {
+        return mirror.getTopic();
+    }
+
+    String copyId() {
+        return mirror.getTopicId();
+    }
+
+    String sourceClusterId() {
+        return mirror.getLink().getSource().getClusterId();
+    }
+
+    List<PartitionState> partitions() {
+        return partitions;
+    }
+
+    boolean isPromoted() {
+        return mirror.getLink().getPromotedAtMs() != 0;
+    }
+
+    boolean isActive() {
+        return !isPromoted() && !isLost;
+    }
+
+    /** Returns why the source's topic of this name, or its absence, is not what was mirrored; null if it is. */
+    @Nullable
+    String mismatch(String clusterId, @Nullable Topic found) {
+        if (!clusterId.equals(sourceClusterId())) {
+            return "the source's address leads to another cluster, " + clusterId + " instead of " + sourceClusterId()
+                    + "; correct --source, or leave the topic out with --exclude-topics";
+        } else if (found == null) {
+            return "the topic was deleted at the source; delete the copy too, or keep it with `balsa mirror promote --force --topics "
+                    + name() + "`";
+        } else if (!found.id().equals(mirror.getLink().getSource().getTopicId())) {
+            return "the topic was deleted and created again at the source; " + copyAgain();
+        }
+        return null;
+    }
+
+    /** Records a {@link #mismatch}. It stops the topic once it has lasted, since a broker's metadata may be stale. */
+    void onIdentity(@Nullable String mismatch, long nowMs, long graceMs) {
+        lostAtMs = lossCause == null ? nowMs : lostAtMs;
+        lossCause = mismatch;
+        isLost = mismatch != null && (isLost || nowMs - lostAtMs >= graceMs);
+        if (mismatch != null) {
+            partitions.forEach(PartitionState::reset);
+        }
+    }
+
+    @Nullable
+    String lossCause() {
+        return lossCause;
+    }
+
+    void setSourceOptions(Map<String, Option> options) {
+        sourceOptions = options;
+    }
+
+    /** Falls back on what was copied while the source's options are unknown. */
+    String sourceOption(String name, String otherwise) {
+        Option option = sourceOptions.get(name);
+        return option == null ? mirror.getLink().getCopiedConfigsOrDefault(name, otherwise) : option.value();
+    }
+
+    boolean isSourceCompacted() {
+        return sourceOption("cleanup.policy", "").contains("compact");
+    }
+
+    boolean isCompacted() {
+        return isSourceCompacted()
+                || mirror.getConfigsOrDefault("cleanup.policy", "").contains("compact");
+    }
+
+    long deleteRetentionMs() {
+        return Long.parseLong(sourceOption("delete.retention.ms", "86400000"));
+    }
+
+    /** Without retention, only Kafka Streams deletes from its repartition topics: records that it has processed. */
+    boolean isPurgedByStreams() {
+        return name().endsWith("-repartition")
+                && sourceOption("retention.ms", "").startsWith("-")
+                && sourceOption("retention.bytes", "-1").startsWith("-");
+    }
+}
