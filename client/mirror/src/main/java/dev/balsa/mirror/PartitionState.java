@@ -33,6 +33,7 @@ final class PartitionState implements Comparable<PartitionState> {
     private @Nullable MirrorException failure;
     private long failedAtMs;
     private int failures;
+    private boolean hasFailedWhileCopying;
     private long retryAtMs = Long.MIN_VALUE;
     private @Nullable Long suspectedAtMs;
     private @Nullable String stall;
@@ -138,7 +139,7 @@ final class PartitionState implements Comparable<PartitionState> {
         }
     }
 
-    /** Lets copying continue at the copy's end. A failure stays visible until there is progress or nothing to copy. */
+    /** Lets copying continue at the copy's end. A failed read or write stays visible until one succeeds. */
     void position(Bounds checked) {
         generation++;
         isPositioned = stopCause == null;
@@ -146,7 +147,7 @@ final class PartitionState implements Comparable<PartitionState> {
         resumeOffset = Math.max(endOffset, checked.startOffset());
         readOffset = endOffset;
         suspectedAtMs = null;
-        if (endOffset >= source.stableOffset()) {
+        if (!hasFailedWhileCopying || endOffset >= source.stableOffset()) {
             clearFailure();
         }
     }
@@ -154,6 +155,7 @@ final class PartitionState implements Comparable<PartitionState> {
     private void clearFailure() {
         failure = null;
         failures = 0;
+        hasFailedWhileCopying = false;
     }
 
     void onRead(long nextOffset) {
@@ -173,6 +175,7 @@ final class PartitionState implements Comparable<PartitionState> {
 
     /** Discards the position, and finds it again after a backoff. */
     void fail(MirrorException cause, long nowMs) {
+        hasFailedWhileCopying |= isPositioned;
         reset();
         suspectedAtMs = null;
         retryAtMs = nowMs + Backoff.exponential(50, tuning.intervalMs(), ++failures);

@@ -24,6 +24,9 @@ final class Reporter {
 
     private static final int INTERVALS_PER_PROGRESS_LINE = 3;
 
+    /** A wait as short as an election is reported, but not logged. */
+    private static final int QUIET_STEPS = 2;
+
     private record Warnings(List<String> texts, long sinceMs) {}
 
     private final MirrorContext context;
@@ -31,6 +34,7 @@ final class Reporter {
     private final Map<String, Warnings> warnings = new TreeMap<>();
     private Set<String> logged = Set.of();
     private String lastProgress = "";
+    private int stepsWaiting;
     private long progressAtMs;
     private long progressBytes;
 
@@ -60,8 +64,14 @@ final class Reporter {
     void step() {
         Set<String> lines = new LinkedHashSet<>();
         causes(MirrorState.MIRROR_STATE_STOPPED).forEach(line -> lines.add("stopped: " + line));
-        causes(MirrorState.MIRROR_STATE_WAITING).forEach(line -> lines.add("waiting: " + line));
-        causes(MirrorState.MIRROR_STATE_SOURCE_WRITTEN).forEach(line -> lines.add("warning: " + line));
+        List<String> waiting = causes(MirrorState.MIRROR_STATE_WAITING);
+        stepsWaiting = waiting.isEmpty() ? 0 : stepsWaiting + 1;
+        if (stepsWaiting > QUIET_STEPS) {
+            waiting.stream().limit(MAX_DETAILS).forEach(line -> lines.add("waiting: " + line));
+        }
+        causes(MirrorState.MIRROR_STATE_SOURCE_WRITTEN).stream()
+                .limit(MAX_DETAILS)
+                .forEach(line -> lines.add("warning: " + line));
         lastingWarnings().forEach(line -> lines.add("warning: " + line));
         try {
             send();
