@@ -94,7 +94,7 @@ part_tutorials() {
   require_test_kit
   require_debian kcat:kcat curl:curl jq:jq sqlite3:sqlite3
   system-tests/tutorials/run
-  system-tests/tutorials/run docs/guides/{topics,compaction,queues}.md
+  system-tests/tutorials/run docs/guides/{topics,compaction,queues,standby}.md
 }
 
 part_security() {

@@ -141,6 +141,7 @@ test('a new cluster shows empty states', async () => {
     ['transactions', 'No transactional ids'],
     ['access', 'No users'],
     ['backups', 'No backups yet'],
+    ['mirrors', 'No mirrors'],
     ['topic?name=absent', 'There is no topic'],
   ]) {
     await open(hash);
@@ -525,6 +526,41 @@ test('a backup is taken and listed, and jobs show their progress and losses', as
   await see(/, corrupt$/, region('Summary'));
   await screenshot('backups');
   await page.unrouteAll();
+});
+
+test('a mirror shows its lag and causes, and is read-only until its promotion', async () => {
+  const source = { clusterId: 'old-kafka', topicId: 'a' };
+  const { topic, topicId } = (await call('MirrorService/PutMirror', { topic: 'ledger', source, partitions: 2 })).mirror;
+  const partitions = [
+    { state: 'MIRROR_STATE_COPYING', endOffset: 0, sourceEndOffset: 1_200 },
+    { state: 'MIRROR_STATE_STOPPED', endOffset: 0, sourceEndOffset: 34, detail: `offsets 0 to 9 are gone ${MARKUP}` },
+  ];
+  await open('mirrors');
+  await see('None', row(topic));
+  await call('MirrorService/ReportMirrors', { reports: [{ topicId, partitions, warning: 'group audit has members' }] });
+  for (const text of ['Stopped', '1,234', /s ago$/, MARKUP]) await see(text, row(topic));
+  await screenshot('mirrors');
+
+  await click(topic, 'link');
+  await see('From cluster old-kafka');
+  await see('Group audit has members');
+  await see('Offsets 0 to 9 are gone', row('Stopped'));
+  await see(/Copying|Not running/, row('1,200'));
+  await screenshot('mirror');
+
+  await click('Open the topic', 'link');
+  await see('read-only mirror');
+  await region('Records').waitFor();
+  const produceButton = page.getByRole('button', { name: 'Produce a record' });
+  assert.equal(await produceButton.count(), 0);
+  await screenshot('mirror-topic');
+
+  await call('MirrorService/PromoteMirrors', { topics: [{ topic, topicId, endOffsets: [0, 0] }] });
+  await produceButton.waitFor();
+  await click('Mirrors', 'link');
+  await see('Promoted', row(topic));
+  await call('TopicService/DeleteTopic', { name: topic });
+  await see('No mirrors');
 });
 
 test('a search finds one record among five million, and links to it', async () => {

@@ -14,6 +14,7 @@ const format = await load('format.js');
 const { readNewest } = await load('newest.js');
 const { fillBackward } = await load('paging.js');
 const { mapLayout } = await load('map-layout.js');
+const { describeMirror } = await load('mirror-state.js');
 const { advance, newSearch, progress } = await load('search.js');
 const { formatOption, parseOption } = await load('units.js');
 
@@ -212,4 +213,23 @@ test('a search continues exactly after a bound, a cancellation and a failure', a
 
   assert.equal(await run({}), 'complete');
   assert.deepEqual(search.matches, [...Array(10).keys()]);
+});
+
+test('a mirror counts as copying only by a recent report on all of its partitions', () => {
+  const reported = (state) => ({ state: `MIRROR_STATE_${state}`, endOffset: 4, sourceEndOffset: 7, detail: '' });
+  function summary(states, { reportAgeMs = 0, promotedAtMs = 0, warning = '' } = {}) {
+    const link = { source: {}, promotedAtMs, promotedEndOffsets: [] };
+    const report = states && { partitions: states.map(reported), warning };
+    const { state, lag } = describeMirror({ partitions: 2, link, report, reportAgeMs });
+    return [state, lag];
+  }
+  const old = { reportAgeMs: 31_000 };
+  assert.deepEqual(summary(['COPYING', 'COPYING']), ['COPYING', 6]);
+  assert.deepEqual(summary(['COPYING', 'COPYING'], { warning: 'a group' }), ['INCOMPLETE', 6]);
+  assert.deepEqual(summary(['COPYING']), ['UNKNOWN', null]);
+  assert.deepEqual(summary(undefined, old), ['NOT_RUNNING', null]);
+  assert.deepEqual(summary(['COPYING', 'WAITING'], old), ['NOT_RUNNING', 6]);
+  assert.deepEqual(summary(['COPYING', 'STOPPED'], old), ['STOPPED', 6]);
+  assert.deepEqual(summary(['COPYING', 'STOPPED'], { ...old, promotedAtMs: 1 }), ['PROMOTED', null]);
+  assert.deepEqual(summary(['COPYING', 'SOURCE_WRITTEN'], { promotedAtMs: 1 }), ['SOURCE_WRITTEN', null]);
 });

@@ -90,3 +90,35 @@ tests:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{alertname="BalsaBackupCorrupt",job="corrupt"}', value: 1}]
+
+  - name: each state of a mirror fires once per cluster, and one broker that misses the reports does not
+    interval: 1m
+    input_series:
+      - {series: 'balsa_mirror_partitions{job="stopped",instance="a",state="stopped"}', values: 2x20}
+      - {series: 'balsa_mirror_partitions{job="stopped",instance="restarted",state="stopped"}', values: 0x20}
+      - {series: 'balsa_mirror_partitions{job="dead",instance="a",state="not_running"}', values: 2x20}
+      - {series: 'balsa_mirror_partitions{job="dead",instance="b",state="not_running"}', values: 2x20}
+      - {series: 'balsa_mirror_partitions{job="cut-off",instance="a",state="not_running"}', values: 2x20}
+      - {series: 'balsa_mirror_partitions{job="cut-off",instance="b",state="not_running"}', values: 0x20}
+      - {series: 'balsa_mirror_partitions{job="waiting",instance="a",state="waiting"}', values: 1x20}
+      - {series: 'balsa_mirror_partitions{job="brief",instance="a",state="waiting"}', values: 0x17 1x2}
+      - {series: 'balsa_mirror_partitions{job="written",instance="a",state="source_written"}', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="BalsaMirrorStopped",job="stopped"}', value: 1}
+          - {labels: '{alertname="BalsaMirrorNotRunning",job="dead"}', value: 1}
+          - {labels: '{alertname="BalsaMirrorWaiting",job="waiting"}', value: 1}
+          - {labels: '{alertname="BalsaMirrorSourceWritten",job="written"}', value: 1}
+
+  - name: a mirror's lag fires if it grows, but not during the first copy
+    interval: 1m
+    input_series:
+      - {series: 'balsa_mirror_lag_offsets{job="j",instance="a",topic="slow"}', values: 20000+100x20}
+      - {series: 'balsa_mirror_lag_offsets{job="j",instance="b",topic="slow"}', values: 20000+100x20}
+      - {series: 'balsa_mirror_lag_offsets{job="j",instance="a",topic="new"}', values: 90000-100x20}
+    promql_expr_test:
+      - expr: count by (alertname, topic) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="BalsaMirrorLagGrowing",topic="slow"}', value: 1}]

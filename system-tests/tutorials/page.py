@@ -8,8 +8,9 @@
 - A block after a paragraph that says "Save ... as `NAME`" is written to that file.
 - A block directly after the line `<!-- not run -->` is left out.
 
-`balsa up` gets other ports, and the default ports in the page change with them. `python3` is Debian's, and finds the
-Python client and the pytest plugin. `examples` is that of the checkout. Set BALSA_HOME to test another distribution than the checkout's.
+`balsa up` gets other ports, and the default ports in the page change with them. A second cluster takes `--port 9095`
+and a `--dir` in the working directory. `python3` is Debian's, and finds the Python client and the pytest plugin.
+`examples` is that of the checkout. Set BALSA_HOME to test another distribution than the checkout's.
 """
 import os
 import re
@@ -79,7 +80,8 @@ def matches(promised, printed):
 def write_programs(directory, port, up_options):
     balsa = Path(os.environ["BALSA_HOME"], "bin/balsa") if "BALSA_HOME" in os.environ else ROOT / "balsa"
     programs = {
-        "balsa": f'[ "$1" != up ] || set -- "$@" --port {port} {up_options}\nexec {shlex.quote(str(balsa))} "$@"',
+        "balsa": f'case "$* " in "up "*--port*) ;; "up "*) set -- "$@" --port {port} {up_options} ;; esac\n'
+                 f'exec {shlex.quote(str(balsa))} "$@"',
         "python3": 'exec "${PYTHON:-/usr/bin/python3}" "$@"',
     }
     directory.mkdir()
@@ -92,9 +94,9 @@ def write_programs(directory, port, up_options):
 def followed(page, port, up_options="", afterwards=""):
     """Exits if the page is wrong. Otherwise yields the options with which `subprocess` runs a command in its place.
 
-    The commands in `afterwards` run in the page's shell. Its cluster is stopped when the context ends.
+    The commands in `afterwards` run in the page's shell. Its clusters are stopped when the context ends.
     """
-    text = re.sub(r":(9[0-3]9[2-9])\b", lambda match: f":{int(match[1]) - 9092 + port}", page.read_text())
+    text = re.sub(r"(:|--port )(9[0-3]9[2-9])\b", lambda match: f"{match[1]}{int(match[2]) - 9092 + port}", page.read_text())
     found = steps(text)
     if not found:
         sys.exit(f"error: {page} has no commands")
@@ -120,7 +122,8 @@ def followed(page, port, up_options="", afterwards=""):
             compare(page, [(step, output.read_text()) for step, output in zip(found, outputs) if output.exists()], shell)
             yield options
         finally:
-            subprocess.run([base / "bin/balsa", "down"], capture_output=True, **options)
+            for cluster in [[], *(["--dir", broker.parent] for broker in work.glob("*/broker-1"))]:
+                subprocess.run([base / "bin/balsa", "down", *cluster], capture_output=True, **options)
             with suppress(ProcessLookupError):
                 os.killpg(shell.pid, signal.SIGKILL)
 

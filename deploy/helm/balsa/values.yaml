@@ -69,6 +69,23 @@ backup:
   intervalHours: 0
   keep: 7
 
+# Processes that copy topics from other clusters into this one, by name. See docs/guides/kubernetes.md.
+mirrors: {}
+#  old-kafka:
+#    # Required: the source's Kafka listeners.
+#    source: kafka-1:9092,kafka-2:9092
+#    # Regular expressions; by default, all topics.
+#    topics: [orders, 'customers\..*']
+#    # Further arguments of `balsa mirror run`.
+#    args: [--rate-limit=50MiB]
+#    # A secret whose key client.properties has Kafka's client options. All its keys are in /etc/balsa-mirror/source.
+#    sourceSecret: ""
+#    # With security: the login to this cluster. A secret with tls.crt and tls.key, or, if user is set, with password.
+#    clientSecret: ""
+#    user: ""
+#    env: []
+#    resources: {requests: {cpu: 500m, memory: 512Mi}, limits: {memory: 2Gi}}
+
 # An existing service account for the brokers, such as one with an IAM role for the bucket.
 serviceAccountName: ""
 

@@ -173,7 +173,7 @@ peer.ssl.allowed.names={{ join "," .brokerNames }}
 - {name: admin-tls, mountPath: /etc/balsa-tls/admin, readOnly: true}
 {{- end -}}
 
-{{/* What brokers and the upgrade check share. */}}
+{{/* What brokers, mirrors and the upgrade check share. */}}
 {{- define "balsa.pod" -}}
 automountServiceAccountToken: false
 # Service links would add BALSA_* variables, the prefix of the broker's options.

@@ -14,4 +14,17 @@ data:
     ssl.ca.location=/etc/balsa-tls/broker/ca.crt
     ssl.certificate.location=/etc/balsa-tls/admin/tls.crt
     ssl.key.location=/etc/balsa-tls/admin/tls.key
+  {{- range $name, $mirror := .Values.mirrors }}
+  mirror-{{ $name }}.properties: |
+    ssl.ca.location=/etc/balsa-tls/broker/ca.crt
+    {{- if .user }}
+    security.protocol=SASL_SSL
+    sasl.username={{ .user }}
+    sasl.password.file=/etc/balsa-mirror/client/password
+    {{- else }}
+    security.protocol=SSL
+    ssl.certificate.location=/etc/balsa-mirror/client/tls.crt
+    ssl.key.location=/etc/balsa-mirror/client/tls.key
+    {{- end }}
+  {{- end }}
   {{- end }}

@@ -311,6 +311,49 @@ groups:
           summary: 'Records of {{ $labels.topic }} were {{ $labels.outcome }} before group {{ $labels.group }} accepted them.'
           description: 'If dropped, give the group a dead-letter topic; if it has one, the records were aborted, and share.isolation.level=read_committed skips them. If expired, lengthen the retention, and run `balsa queue describe`.'
 
+      - alert: BalsaMirrorStopped
+        expr: max by (job) (balsa_mirror_partitions{state="stopped"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The mirror of {{ $value }} partitions in {{ $labels.job }} has stopped and needs an operator.'
+          description: '`balsa mirror status` names the cause and a remedy.'
+
+      - alert: BalsaMirrorNotRunning
+        # The minimum, since a node that is cut off receives no reports.
+        expr: min by (job) (balsa_mirror_partitions{state="not_running"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'No mirror copies {{ $value }} partitions of {{ $labels.job }}.'
+          description: 'Start `balsa mirror run`, or read its log, before the source deletes records that are not copied yet.'
+
+      - alert: BalsaMirrorWaiting
+        expr: max by (job) (balsa_mirror_partitions{state="waiting"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The mirror of {{ $value }} partitions in {{ $labels.job }} has been waiting for ten minutes.'
+          description: '`balsa mirror status` names the cause, such as an unreachable source or an open transaction.'
+
+      - alert: BalsaMirrorLagGrowing
+        expr: |
+          max by (job, topic) (balsa_mirror_lag_offsets) > 10000
+          and deriv((max by (job, topic) (balsa_mirror_lag_offsets))[15m:1m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The mirror of {{ $labels.topic }} is {{ $value | humanize }} offsets behind and not catching up.'
+          description: 'Raise its --rate-limit, give it more CPU, or divide the topics between several mirrors.'
+
+      - alert: BalsaMirrorSourceWritten
+        expr: max by (job) (balsa_mirror_partitions{state="source_written"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The former source of {{ $value }} promoted partitions in {{ $labels.job }} has records that were not copied.'
+          description: 'Move the remaining producers. `balsa mirror status` names the offsets of the records that are only at the source.'
+
       - alert: BalsaTransactionOpenTooLong
         expr: balsa_transaction_oldest_open_seconds > 300
         for: 1m

@@ -1,5 +1,6 @@
 // The cluster-wide data that pages share.
 import { poll, read } from './api.js';
+import { describeMirror } from './mirror-state.js';
 
 const ACTIVITY_DELAY_MS = 2_500;
 
@@ -40,6 +41,15 @@ export const pollActivity = (request, signal) =>
   poll(() => read('ClusterService/GetActivity', request), { signal, delayMs: ACTIVITY_DELAY_MS });
 
 export const pollElections = (request, signal) => poll(() => read('ClusterService/ListElections', request), { signal });
+
+/** Polls those of the topics that are or were mirrors, or all such topics if the list is empty. */
+export function pollMirrors(topics, signal) {
+  async function load(pageToken) {
+    const { mirrors, nextPageToken } = await read('MirrorService/ListMirrors', { topics, pageToken, allowStale: true });
+    return [...mirrors.map(describeMirror), ...(nextPageToken ? await load(nextPageToken) : [])];
+  }
+  return poll(load, { signal, delayMs: healthDelayMs });
+}
 
 /** One Traffic series of a topic. A topic that is not reported was idle, unless it may be counted with others. */
 export function topicSeries(activity, name, series) {

@@ -7,6 +7,7 @@ import { brokerPage, brokersPage } from './pages/brokers.js';
 import { electionsPage } from './pages/elections.js';
 import { faultsPage } from './pages/faults.js';
 import { groupPage, groupsPage } from './pages/groups.js';
+import { mirrorPage, mirrorsPage } from './pages/mirrors.js';
 import { overviewPage } from './pages/overview.js';
 import { partitionsPage } from './pages/partitions.js';
 import { recordPage } from './pages/record.js';
@@ -44,6 +45,7 @@ const SECTIONS = [
     icon: 'M3 7.5h10V14H3zM5 7.5V5a3 3 0 0 1 6 0v2.5M8 10v1.5',
   },
   { label: 'Backups', pages: { backups: backupsPage }, icon: 'M2 3h12v3H2zM3 6v7.5h10V6M6.5 9h3' },
+  { label: 'Mirrors', pages: { mirrors: mirrorsPage, mirror: mirrorPage }, icon: 'M6 6h8v8H6zM3.5 10H2V2h8v1.5' },
   { label: 'Elections', pages: { elections: electionsPage }, icon: 'M3.5 14V2.5h9L10.5 6l2 3.5h-9' },
   {
     label: 'Faults',

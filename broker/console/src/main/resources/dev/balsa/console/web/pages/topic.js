@@ -1,8 +1,8 @@
 import { poll, read } from '../api.js';
 import { h } from '../dom.js';
 import { byteRate, bytes, compact, count, plural } from '../format.js';
-import { cluster, describePartitions, healthDelayMs, pollActivity, topicSeries } from '../live.js';
-import { card, empty, figures, heading, href, link, loaded, stateBadge } from '../widgets/basics.js';
+import { cluster, describePartitions, healthDelayMs, pollActivity, pollMirrors, topicSeries } from '../live.js';
+import { card, empty, figures, heading, href, link, loaded, prose, stateBadge } from '../widgets/basics.js';
 import { chart } from '../widgets/chart.js';
 import { groupList } from '../widgets/group-list.js';
 import { silentBrokers } from '../widgets/health.js';
@@ -41,11 +41,21 @@ function sizes(partitions) {
   ];
 }
 
+const readOnlyNotice = (topic) =>
+  h(
+    'p.notice.info',
+    { role: 'status' },
+    prose('This topic is a read-only mirror until `balsa mirror promote` makes it writable. '),
+    link('See its lag and state', 'mirror', { topic }),
+  );
+
 export function topicPage(parameters, signal) {
   const name = parameters.get('name') ?? '';
   const internal = INTERNAL_TOPICS.includes(name);
   const metadata = poll(() => read('TopicService/GetTopic', { name, allowStale: true }), { signal, delayMs: 5_000 });
   const activity = pollActivity({ topic: name, limit: 1 }, signal);
+  const mirrors = pollMirrors([name], signal);
+  const isReadOnly = () => mirrors.data?.some(({ isPromoted }) => !isPromoted);
   const series = (label) => (internal ? [] : topicSeries(activity.data, name, label));
 
   /** The cluster's health check lacks a topic that is new or does not fit, and the user may have no right to it. */
@@ -72,7 +82,7 @@ export function topicPage(parameters, signal) {
   const tabs = {
     Records(source, partitions) {
       const [partition, offset] = [parameters.get('partition'), parameters.get('offset')];
-      const browser = recordBrowser({ ...source, partition, offset }, partitions.length, signal);
+      const browser = recordBrowser({ ...source, partition, offset, isReadOnly }, partitions.length, signal);
       return ({ length }) => browser(length);
     },
     Search(source) {
@@ -94,7 +104,7 @@ export function topicPage(parameters, signal) {
     Configuration() {
       const options = topicOptions({ name, internal }, signal);
       const growth = addPartitionsForm(name, cluster.refresh);
-      return ({ length }) => [options(), !internal && growth(length)];
+      return ({ length }) => [options(), !internal && !isReadOnly() && growth(length)];
     },
   };
   const labels = internal ? ['Partitions', 'Configuration'] : Object.keys(tabs);
@@ -133,6 +143,7 @@ export function topicPage(parameters, signal) {
 
   return () => [
     heading(name, { parent: link('Topics', 'topics') }),
+    isReadOnly() && readOnlyNotice(name),
     loaded(metadata, (data) => loaded(replication, (partitions) => view(data, checkedPartitions() ?? partitions))),
   ];
 }

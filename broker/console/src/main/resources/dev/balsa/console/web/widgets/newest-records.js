@@ -20,7 +20,7 @@ function noRecords(unread, isolationLevel) {
   if (unread.length > 0) return empty('No records were read');
   return isolationLevel === READ_COMMITTED
     ? empty('No committed records', 'Records of open and aborted transactions are shown with `read_uncommitted`.')
-    : empty('This topic is empty', 'Produce a record here, or with `balsa produce TOPIC`.');
+    : empty('This topic is empty', 'Choose Follow to see records as they arrive.');
 }
 
 /** Shows a result of `readNewestRecords` in a record list. */

@@ -41,7 +41,7 @@ const STARTS = [
  * Creates the view of one partition's records, or of the newest records of all partitions if `partition` is null. The
  * view takes the current number of partitions.
  */
-export function recordBrowser({ topic, topicId, partition, offset }, partitionCount, signal) {
+export function recordBrowser({ topic, topicId, partition, offset, isReadOnly }, partitionCount, signal) {
   const inputs = {
     partition: partition ?? (offset || partitionCount === 1 ? '0' : ''),
     start: offset ? 'offset' : 'newest',
@@ -227,6 +227,7 @@ export function recordBrowser({ topic, topicId, partition, offset }, partitionCo
         inputs.follow &&
           (rows.isOpen() ? badge('Paused while a record is open', 'neutral') : badge('Following', 'good')),
         !producer &&
+          !isReadOnly() &&
           button('Produce a record', () => (producer = produceForm(topic, seekToNewest, () => (producer = null)))),
       ],
       toolbar(partitions),
@@ -238,7 +239,7 @@ export function recordBrowser({ topic, topicId, partition, offset }, partitionCo
 
 function noRecords({ fromOffset, nextOffset, endOffset, logStartOffset, highWatermark }) {
   if (logStartOffset === highWatermark)
-    return empty('This partition is empty', 'Produce a record, or choose another partition.');
+    return empty('This partition is empty', 'Follow it, or choose another partition.');
   if (fromOffset < nextOffset) {
     return empty(
       'No records in this range',
