@@ -7,7 +7,8 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "balsa.name" $ }}-mirror-{{ $name }}
+  {{- $full := printf "%s-mirror-%s" (include "balsa.name" $) $name }}
+  name: {{ ternary $full (printf "%s-%s" (trunc 54 $full) (sha256sum $full | trunc 8)) (le (len $full) 63) }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "balsa.labels" $ | nindent 4 }}

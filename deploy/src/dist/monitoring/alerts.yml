@@ -336,6 +336,14 @@ groups:
           summary: 'The mirror of {{ $value }} partitions in {{ $labels.job }} has been waiting for ten minutes.'
           description: '`balsa mirror status` names the cause, such as an unreachable source or an open transaction.'
 
+      - alert: BalsaMirrorIncomplete
+        expr: max by (job) (balsa_mirror_incomplete_topics) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The options or group offsets of {{ $value }} mirror topics in {{ $labels.job }} are not being copied.'
+          description: '`balsa mirror status` names what is missing, and why.'
+
       - alert: BalsaMirrorLagGrowing
         expr: |
           max by (job, topic) (balsa_mirror_lag_offsets) > 10000

@@ -11,12 +11,13 @@ export const byUrgency = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.st
 /** A topic has the `state` and `cause` of its most urgent partition. An unknown `lag` or `reportAgeMs` is null. */
 export function describeMirror({ topic, partitions: length, link, report, reportAgeMs }) {
   const isPromoted = link.promotedAtMs > 0;
+  const isRecent = reportAgeMs < REPORT_TIMEOUT_MS;
 
   function condition({ state: constant, detail }) {
     const state = constant.replace('MIRROR_STATE_', '');
-    if (isPromoted) return state === 'SOURCE_WRITTEN' ? { state, cause: detail } : { state: 'PROMOTED', cause: '' };
+    if (isPromoted && !(isRecent && state === 'SOURCE_WRITTEN')) return { state: 'PROMOTED', cause: '' };
     // A stop outlasts the process, which exits once nothing can advance.
-    if (state === 'STOPPED' || reportAgeMs <= REPORT_TIMEOUT_MS) return { state, cause: detail };
+    if (state === 'STOPPED' || isRecent) return { state, cause: detail };
     return { state: 'NOT_RUNNING', cause: 'no mirror reports on this topic; start `balsa mirror run`' };
   }
 
