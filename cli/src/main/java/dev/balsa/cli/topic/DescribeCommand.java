@@ -21,6 +21,6 @@ final class DescribeCommand extends AdminCommand {
         BalsaAdmin admin = admin();
         // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
         List<ReplicationDescription> replication = admin.describeReplication(topic);
-        TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal);
+        TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, admin.describeMirror(topic), terminal);
     }
 }

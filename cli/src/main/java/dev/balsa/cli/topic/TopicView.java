@@ -6,10 +6,13 @@ import dev.balsa.cli.Json;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
+import dev.balsa.client.admin.MirrorDescription;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.client.admin.ReplicationDescription;
 import dev.balsa.client.admin.TopicDescription;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Prints a topic as a table or as JSON. */
@@ -46,13 +49,20 @@ final class TopicView {
     }
 
     /** @param replication ordered by partition; unless it has all, only the assignment is shown */
-    static void show(TopicDescription topic, List<ReplicationDescription> replication, Terminal terminal) {
+    static void show(
+            TopicDescription topic,
+            List<ReplicationDescription> replication,
+            Optional<MirrorDescription> mirror,
+            Terminal terminal) {
         if (terminal.isJson()) {
-            terminal.json(document(topic, replication));
+            JsonObject document = document(topic, replication);
+            mirror.ifPresent(origin -> document.add("mirror", Json.object(origin)));
+            terminal.json(document);
             return;
         }
         terminal.line("topic " + topic.name() + ", id " + topic.topicId() + ", replication factor "
                 + topic.replicationFactor());
+        mirror.map(TopicView::origin).ifPresent(terminal::line);
         topic.configs().forEach((key, value) -> terminal.line("  " + key + "=" + value + Units.comment(key, value)));
         topic.defaultConfigs()
                 .forEach((key, value) ->
@@ -63,6 +73,13 @@ final class TopicView {
         } else {
             showAssignment(topic, terminal);
         }
+    }
+
+    private static String origin(MirrorDescription mirror) {
+        return mirror.promotedAtMs() == 0
+                ? "read-only mirror of cluster " + mirror.sourceClusterId() + "; see `balsa mirror status`"
+                : "mirrored from cluster " + mirror.sourceClusterId() + " until "
+                        + Instant.ofEpochMilli(mirror.promotedAtMs());
     }
 
     private static void showAssignment(TopicDescription topic, Terminal terminal) {

@@ -25,6 +25,7 @@ import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GetTopicResponse;
 import dev.balsa.proto.v1.ListDataDirectoriesRequest;
 import dev.balsa.proto.v1.ListElectionsRequest;
+import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListOffsetsResponse;
@@ -32,6 +33,8 @@ import dev.balsa.proto.v1.ListReplicasRequest;
 import dev.balsa.proto.v1.ListTopicsRequest;
 import dev.balsa.proto.v1.ListTopicsResponse;
 import dev.balsa.proto.v1.ListedOffset;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
+import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.ReassignPartitionRequest;
@@ -42,6 +45,7 @@ import io.grpc.Status;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.random.RandomGenerator;
@@ -144,6 +148,22 @@ public final class BalsaAdmin implements AutoCloseable {
                         .setAllowStale(allowStale)
                         .build());
         return ResponseMapper.topic(response);
+    }
+
+    /**
+     * Returns the origin of a topic, or nothing if it was never a mirror, does not exist or may not be described. Needs
+     * no controller quorum, and may miss recent changes.
+     */
+    public Optional<MirrorDescription> describeMirror(String topic) {
+        ListMirrorsRequest request = ListMirrorsRequest.newBuilder()
+                .addTopics(topic)
+                .setAllowStale(true)
+                .build();
+        return calls.call(MirrorServiceGrpc.getListMirrorsMethod(), request).getMirrorsList().stream()
+                .findFirst()
+                .map(MirrorTopic::getLink)
+                .map(link -> new MirrorDescription(
+                        link.getSource().getClusterId(), link.getPromotedAtMs(), link.getPromotedEndOffsetsList()));
     }
 
     /**
