@@ -76,6 +76,7 @@ class JsonTest {
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
         "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error corruption repairedObjects",
+        "MirrorDescription, sourceClusterId promotedAtMs promotedEndOffsets",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",
         "TopicListing, name topicId partitions replicationFactor",
         "TransactionDescription, transactionalId state producerId producerEpoch timeoutMs startedAtMs updatedAtMs"
