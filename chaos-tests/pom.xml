@@ -36,6 +36,10 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-mirror</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-raft-simulator</artifactId>
     </dependency>
     <!-- Only so that the help and the shell completion list the commands of the test kit. -->

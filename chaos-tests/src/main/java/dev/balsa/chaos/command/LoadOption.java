@@ -17,7 +17,7 @@ final class LoadOption {
             paramLabel = "NAME,...",
             split = ",",
             description =
-                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering, backups, queues and bulk). The name default stands for those.")
+                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering, backups, queues, bulk and mirror). The name default stands for those.")
     private List<String> names = new ArrayList<>();
 
     /** @throws CommandFailure if a workload name is unknown */

@@ -84,7 +84,10 @@ final class VerifyCommand implements Callable<Integer> {
         requireInRange("--rate", rate, 1, 1_000);
         Set<LoadKind> kinds = load.kinds();
         for (LoadKind kind : kinds) {
-            if (kind.usesKafkaListener() || kind.usesObjectStore() || kind == LoadKind.BULK) {
+            if (kind.usesKafkaListener()
+                    || kind.usesObjectStore()
+                    || kind == LoadKind.BULK
+                    || kind == LoadKind.MIRROR) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "the " + kind.text() + " workload needs a temporary cluster",

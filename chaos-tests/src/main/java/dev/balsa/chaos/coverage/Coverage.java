@@ -68,7 +68,12 @@ public final class Coverage {
         HUNG_CALLS,
         FULL_STORE_POOLS,
         OBJECTS_CORRUPTED,
-        CORRUPT_OBJECTS_READ
+        CORRUPT_OBJECTS_READ,
+        MIRRORS_KILLED,
+        MIRRORS_RESTORED,
+        MIRRORED_DELIVERIES,
+        PROMOTIONS,
+        FORCED_PROMOTIONS
     }
 
     private final Map<Counter, Long> counts = new HashMap<>();

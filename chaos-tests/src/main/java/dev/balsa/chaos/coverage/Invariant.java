@@ -39,7 +39,11 @@ public enum Invariant implements Counter {
     SCRUB,
     ONE_STORE,
     OVERLOAD,
-    PARTIAL_PARTITION;
+    PARTIAL_PARTITION,
+    MIRROR_RECORDS,
+    MIRROR_OFFSETS,
+    MIRROR_PROMOTION,
+    MIRROR_PROGRESS;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -43,7 +43,7 @@ record BrokerOptions(LabSettings settings, BrokerNetwork network, LabSecurity se
             String path = settings.storeLink().toUri().getRawPath().replaceFirst("/$", "");
             add(all, TieredTopics.brokerOptions("file:" + path));
         }
-        if (settings.loads().contains(LoadKind.COMPACTION)) {
+        if (settings.loads().contains(LoadKind.COMPACTION) || settings.loads().contains(LoadKind.MIRROR)) {
             add(all, CompactionLoad.BROKER_OPTIONS);
         }
         if (settings.loads().stream().anyMatch(LoadKind::usesKafkaListener)) {

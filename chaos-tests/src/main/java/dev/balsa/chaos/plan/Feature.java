@@ -73,7 +73,9 @@ public enum Feature {
     /** Work takes CPU time, and floods meet brokers that are short of CPU or bandwidth. */
     OVERLOAD(0.1),
     /** After the faults, links between brokers stay broken until every broker has served every kind of request. */
-    PARTIAL_PARTITION(0.2);
+    PARTIAL_PARTITION(0.2),
+    /** Mirrors copy topics and groups from a model of Kafka, until a promotion. */
+    MIRROR(0.2);
 
     private final double probability;
 

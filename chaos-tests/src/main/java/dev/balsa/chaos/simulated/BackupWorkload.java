@@ -9,6 +9,7 @@ import dev.balsa.chaos.workload.BackupOperator;
 import dev.balsa.chaos.workload.TopicChurn;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -33,6 +34,7 @@ final class BackupWorkload implements Workload {
     private final SimulatedCluster cluster;
     private final BackupLoad load;
     private final @Nullable QueueWorkload queues;
+    private final List<Workload> others;
     private final Clients clients;
     private final PruningOracle pruning;
     private @Nullable Supplier<BackupOperator> operator;
@@ -40,10 +42,11 @@ final class BackupWorkload implements Workload {
     /** By backup id, the settings that the cluster had while it ran. */
     private final Map<String, Set<Settings>> settings = new HashMap<>();
 
-    BackupWorkload(SimulatedCluster cluster, BackupLoad load, @Nullable QueueWorkload queues) {
+    BackupWorkload(SimulatedCluster cluster, BackupLoad load, @Nullable QueueWorkload queues, List<Workload> others) {
         this.cluster = cluster;
         this.load = load;
         this.queues = queues;
+        this.others = others;
         this.clients = new Clients(cluster.context());
         this.pruning = new PruningOracle(cluster.machines().getFirst().store().bucket(), load::isDeleted);
         load.setReturned(cluster.machines().getFirst().store().bucket()::hasReturned);
@@ -95,7 +98,8 @@ final class BackupWorkload implements Workload {
         String backupId =
                 cluster.world().random("restored-backup").pick(operator().backupIds());
         Settings restored = Settings.of(
-                new RestoredCluster(cluster.context(), cluster.machines().getFirst(), load).restore(backupId, queues));
+                new RestoredCluster(cluster.context(), cluster.machines().getFirst(), load)
+                        .restore(backupId, queues, others));
         if (!settings.getOrDefault(backupId, Set.of()).contains(restored)) {
             throw Invariant.CLUSTER_RESTORE.violation(
                     "The restore has " + restored + ", not one of " + settings.get(backupId));

@@ -70,7 +70,7 @@ final class RestoredCluster {
     }
 
     /** Runs the restore, checks it, and returns the restored metadata. */
-    MetadataImage restore(String backupId, @Nullable QueueWorkload queues) {
+    MetadataImage restore(String backupId, @Nullable QueueWorkload queues, List<Workload> workloads) {
         machines.forEach(SimulatedMachine::start);
         waiter.until(
                 INVARIANT,
@@ -112,6 +112,7 @@ final class RestoredCluster {
         if (queues != null) {
             queues.auditRestore(context, load, backupId);
         }
+        workloads.forEach(workload -> workload.checkRestored(context));
         ServiceProbe probe = ServiceProbe.start(context);
         waiter.until(INVARIANT, probe::isDone, probe::lastFailure);
         awaitHealth(operator);

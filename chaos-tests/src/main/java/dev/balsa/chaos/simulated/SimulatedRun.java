@@ -14,6 +14,7 @@ import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.SwarmPlan;
 import dev.balsa.chaos.workload.BackupLoad;
+import dev.balsa.chaos.workload.MirrorLoad;
 import dev.balsa.chaos.workload.QueueLoad;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.TopicChurn;
@@ -139,6 +140,9 @@ public final class SimulatedRun {
         if (features.contains(Feature.SHORT_EXPIRY)) {
             partitions.add(ShortExpiryWorkload.TOPIC + "-0");
         }
+        if (features.contains(Feature.MIRROR)) {
+            partitions.add(MirrorLoad.TARGETED_PARTITION);
+        }
         PlanOptions ordinary = new PlanOptions(
                 FAULTS_MS,
                 GAP_MIN_MS,
@@ -200,6 +204,7 @@ public final class SimulatedRun {
         }
         // An aborted run is checked too: a stuck cluster must not hide a safety violation.
         workloads.forEach(Workload::checkObservations);
+        workloads.forEach(Workload::close);
         History recorded = history.recorded();
         CheckResult checkResult;
         try {

@@ -34,6 +34,12 @@ interface Workload {
     /** Checks the final state, and stops the remaining clients. */
     default void check() {}
 
+    /** Checks a second cluster, if the seed restores a backup into one. */
+    default void checkRestored(SimulatedClientContext restored) {}
+
     /** Checks what the clients have seen. Also called after a violation, so it must not use the cluster. */
     default void checkObservations() {}
+
+    /** Ends any threads, also after a violation. */
+    default void close() {}
 }

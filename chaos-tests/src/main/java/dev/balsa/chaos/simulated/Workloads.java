@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.workload.BackupLoad;
 import dev.balsa.chaos.workload.CompactionLoad;
+import dev.balsa.chaos.workload.MirrorLoad;
 import dev.balsa.chaos.workload.QueueLoad;
 import dev.balsa.chaos.workload.Topics;
 import dev.balsa.chaos.workload.WorkloadContext;
@@ -54,6 +55,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (cluster.has(Feature.SHORT_EXPIRY)) {
             all.add(new ShortExpiryWorkload(cluster));
         }
+        if (cluster.has(Feature.MIRROR)) {
+            all.add(new MirrorWorkload(cluster, backups));
+        }
         if (cluster.has(Feature.OVERLOAD)) {
             all.add(new OverloadWorkload(cluster));
         }
@@ -68,7 +72,7 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         }
         if (backups != null) {
             addSources(backups, cluster, topics, retention);
-            all.add(new BackupWorkload(cluster, backups, queues));
+            all.add(new BackupWorkload(cluster, backups, queues, List.copyOf(all)));
         }
         all.add(new BrokerChecks(cluster));
         if (cluster.has(Feature.COMPACTION) || retention != null || queues != null) {
@@ -92,6 +96,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         }
         if (cluster.has(Feature.SHORT_EXPIRY)) {
             moved.add(main.withTopic(ShortExpiryWorkload.TOPIC, 1));
+        }
+        if (cluster.has(Feature.MIRROR)) {
+            moved.addAll(List.of(MirrorLoad.input(main), MirrorLoad.table(main)));
         }
         // No more members than partitions, so that a rejoining member takes a partition from another, which then sends
         // stale commits.

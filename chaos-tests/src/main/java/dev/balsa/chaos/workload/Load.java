@@ -59,6 +59,7 @@ public final class Load implements AutoCloseable {
 
     private final BackupLoad backups;
     private final BulkLoad bulk;
+    private final RealMirrors mirrors;
     private volatile boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
@@ -86,6 +87,7 @@ public final class Load implements AutoCloseable {
         this.backups = new BackupLoad(shared, RealProcess::clockMs);
         this.context = kinds.contains(LoadKind.BACKUPS) ? backups.context() : shared;
         this.bulk = new BulkLoad(shared.withTopic(shared.topic() + BulkLoad.SUFFIX, BulkLoad.PARTITIONS), bootstrap);
+        this.mirrors = new RealMirrors(bootstrap, context);
         this.kafkaProgress = new KafkaProgress(context.partitions());
         this.topics = new Topics(
                 context,
@@ -294,6 +296,9 @@ public final class Load implements AutoCloseable {
         if (kinds.contains(LoadKind.BULK)) {
             bulk.fill();
         }
+        if (kinds.contains(LoadKind.MIRROR)) {
+            mirrors.start();
+        }
         senders.forEach(ClientRunner::start);
         others.forEach(ClientRunner::start);
     }
@@ -408,6 +413,9 @@ public final class Load implements AutoCloseable {
         }
         if (kinds.contains(LoadKind.QUEUES)) {
             auditQueues(timeoutMs);
+        }
+        if (kinds.contains(LoadKind.MIRROR)) {
+            mirrors.finish();
         }
         if (kinds.contains(LoadKind.BACKUPS)) {
             finishBackups(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -538,6 +546,7 @@ public final class Load implements AutoCloseable {
 
     @Override
     public void close() {
+        mirrors.cancel();
         stop();
     }
 }

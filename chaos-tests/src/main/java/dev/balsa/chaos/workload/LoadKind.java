@@ -28,6 +28,7 @@ public enum LoadKind {
     QUEUES(
             "queues with and without key order, consumed over raw gRPC, by the Java worker and by kafka-clients; not a default"),
     BULK("a topic whose segments have the default size and are mostly full before the first fault; not a default"),
+    MIRROR("mirrors of a model source, which are killed, paused, doubled and finally promoted; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -55,7 +56,7 @@ public enum LoadKind {
     boolean writesRecords() {
         return switch (this) {
             case MIXED, RAW, STORM, IDLE, KAFKA, APPENDS, TIERING, BACKUPS, QUEUES, TRANSACTIONS -> true;
-            case MEMBERS, REGISTER, ADMIN, MEMBERSHIP, COMPACTION, MOVES, BULK -> false;
+            case MEMBERS, REGISTER, ADMIN, MEMBERSHIP, COMPACTION, MOVES, BULK, MIRROR -> false;
         };
     }
 
@@ -89,7 +90,7 @@ public enum LoadKind {
      */
     public static Set<LoadKind> all() {
         return EnumSet.complementOf(
-                EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES, BULK));
+                EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES, BULK, MIRROR));
     }
 
     public static Optional<LoadKind> ofText(String text) {

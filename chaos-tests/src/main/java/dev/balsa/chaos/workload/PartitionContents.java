@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -88,7 +90,10 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
         if (end > original.end) {
             wrong.add("ends at " + end + ", after the original at " + original.end);
         }
-        for (long offset = Math.max(start, original.start); offset < original.end; offset++) {
+        Set<Long> offsets = new TreeSet<>(all.keySet());
+        offsets.addAll(original.all.keySet());
+        offsets.removeIf(offset -> offset < Math.max(start, original.start) || offset >= original.end);
+        for (long offset : offsets) {
             Record copy = all.get(offset);
             Record expected = original.all.get(offset);
             if (!Objects.equals(copy, expected)

@@ -9,6 +9,7 @@ import dev.balsa.chaos.DiscardedHistory;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.chaos.workload.Flooder;
+import dev.balsa.chaos.workload.TaskProcess;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -40,6 +41,8 @@ public final class ScriptedCluster {
     private final Bucket bucket;
     private final List<ScriptedBroker> brokers = new ArrayList<>();
     private final List<SimulatedClientProcess> floods = new ArrayList<>();
+    private final TaskProcesses taskProcesses = new TaskProcesses();
+    private final WorkloadContext taskWorkload = WorkloadContext.of(new DiscardedHistory(), "tasks", 1, "");
     private int elections;
     private int otherClusters;
 
@@ -225,6 +228,16 @@ public final class ScriptedCluster {
         process.start(flooder, () -> 0);
         floods.add(process);
         return flooder;
+    }
+
+    /** Starts a client process for blocking code, such as a mirror. The test must call {@link #killTaskProcesses}. */
+    public TaskProcess startTaskProcess() {
+        List<Integer> ids = brokers.stream().map(ScriptedBroker::id).toList();
+        return taskProcesses.start(new SimulatedClientContext(world, network, taskWorkload, ids));
+    }
+
+    public void killTaskProcesses() {
+        taskProcesses.killAll();
     }
 
     /** Lets the floods send nothing more. */
