@@ -3,6 +3,7 @@ package dev.balsa.mirror;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
+import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -147,12 +148,19 @@ final class BoundsWatcher {
 
     /** Deletes the records that the source has deleted. Returns the new log start offsets. */
     Lookup<PartitionState, Long> followStarts() {
-        return context.tasks().forEach(context.partitions(BoundsWatcher::mayFollowStart), partition -> {
-            if (mayFollowStart(partition)) {
+        Map<PartitionState, Long> starts = new TreeMap<>();
+        context.partitions(BoundsWatcher::mayFollowStart)
+                .forEach(each -> starts.put(each, each.source().startOffset()));
+        // Brokers accept a deletion also after the promotion. What the source deletes from then on must stay.
+        Map<String, MirrorTopic> mirrors =
+                starts.isEmpty() ? Map.of() : context.copy().mirrors();
+        return context.tasks().forEach(starts.keySet(), partition -> {
+            MirrorTopic mirror = mirrors.get(partition.topic().name());
+            if (mirror != null && mirror.getLink().getPromotedAtMs() == 0 && mayFollowStart(partition)) {
                 var request = DeleteRecordsRequest.newBuilder()
                         .setTarget(partition.target())
                         .setTopicId(partition.topic().copyId())
-                        .setBeforeOffset(partition.source().startOffset())
+                        .setBeforeOffset(Objects.requireNonNull(starts.get(partition)))
                         .build();
                 partition.onCopyStart(context.copy()
                         .callOnce(

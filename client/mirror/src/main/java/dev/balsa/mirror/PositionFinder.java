@@ -2,7 +2,10 @@ package dev.balsa.mirror;
 
 import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.proto.v1.FetchedData;
+import dev.balsa.proto.v1.MirrorLink;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.PutMirrorRequest;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -176,6 +179,23 @@ final class PositionFinder {
         }
     }
 
+    /** Once the copy has grown, its end no longer shows another process that an audit is due. */
+    private void storeDoubt(TopicState topic) {
+        MirrorLink link = topic.mirror().getLink();
+        if (topic.isSourceCompacted() && link.getSyncedAtMs() != TombstoneHorizon.LONG_AGO_MS) {
+            var request = PutMirrorRequest.newBuilder()
+                    .setTopic(topic.name())
+                    .setTopicId(topic.copyId())
+                    .setSource(link.getSource())
+                    .setPartitions(topic.partitions().size())
+                    .putAllConfigs(link.getCopiedConfigsMap())
+                    .setSyncedAtMs(TombstoneHorizon.LONG_AGO_MS);
+            topic.update(context.copy()
+                    .call(MirrorServiceGrpc.getPutMirrorMethod(), request.build())
+                    .getMirror());
+        }
+    }
+
     private static long commonStart(PartitionState partition, Bounds source) {
         return Math.max(partition.startOffset(), source.startOffset());
     }
@@ -194,6 +214,9 @@ final class PositionFinder {
             if (diff.openKeys() > 0) {
                 // The source has compacted these records or lost them. Its later records will tell.
                 partition.horizon().onDoubt();
+            }
+            if (partition.horizon().isInDoubt()) {
+                storeDoubt(partition.topic());
             }
             // Only this log start was checked, and the copy follows no other before the next lookup.
             partition.onSource(source, context.nowMs());

@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
  * delete.retention.ms}, so a copy that always catches up within that time misses none. Times are Unix times in ms.
  */
 final class TombstoneHorizon {
+    /** As the stored time, it makes the next process audit the topic. */
+    static final long LONG_AGO_MS = 1;
+
     private record Checkpoint(long atMs, long sourceEndOffset) {}
 
     private long syncedAtMs;
@@ -22,7 +25,11 @@ final class TombstoneHorizon {
 
     /** Returns a time of which the copy has every tombstone that it needs. */
     long syncedAtMs() {
-        return syncedAtMs;
+        return isInDoubt || isAuditDue ? LONG_AGO_MS : syncedAtMs;
+    }
+
+    boolean isInDoubt() {
+        return isInDoubt;
     }
 
     /** A copy without records needs no tombstone. */
