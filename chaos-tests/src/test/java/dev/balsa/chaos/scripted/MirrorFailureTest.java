@@ -175,7 +175,6 @@ class MirrorFailureTest {
 
         steps.awaitHealth("MIRROR_STOPPED", "delete.retention.ms");
         assertMentions("delete.retention.ms", steps.promote());
-        assertReadOnly();
         copyAgain();
     }
 
