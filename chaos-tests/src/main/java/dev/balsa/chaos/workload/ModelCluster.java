@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -32,15 +32,15 @@ public final class ModelCluster {
      */
     public record Group(
             boolean isShare,
-            SortedMap<TopicPartition, Source.Position> positions,
+            NavigableMap<TopicPartition, Source.Position> positions,
             SortedSet<TopicPartition> pending,
             SortedSet<String> assignedTopics) {}
 
     /** @param needs the end offsets that a copy must have before it may have this commit */
     record Commit(String group, TopicPartition partition, long offset, Map<TopicPartition, Long> needs, long atMs) {}
 
-    final SortedMap<String, Topic> topics = new TreeMap<>();
-    final SortedMap<String, Group> groups = new TreeMap<>();
+    final NavigableMap<String, Topic> topics = new TreeMap<>();
+    final NavigableMap<String, Group> groups = new TreeMap<>();
 
     /** By its metadata, which is unique. */
     final Map<String, Commit> commits = new HashMap<>();

@@ -15,8 +15,8 @@ import dev.balsa.proto.v1.TimestampType;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -188,7 +188,7 @@ record ModelSource(ModelCluster cluster, TaskProcess process) implements Source 
     /** Like Kafka's consumer on a Balsa source, it notices neither a recreated topic nor a tail that was rewritten. */
     private final class ModelReader implements Reader {
         private final String clusterId;
-        private final SortedMap<TopicPartition, Long> positions = new TreeMap<>();
+        private final NavigableMap<TopicPartition, Long> positions = new TreeMap<>();
 
         ModelReader(String clusterId) {
             this.clusterId = clusterId;
