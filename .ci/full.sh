@@ -16,7 +16,7 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   memory-tests other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
   case $1 in
@@ -143,6 +143,12 @@ part_kafka-applications() {
   require_debian kcat:kcat curl:curl setpriv:util-linux
   require_postgresql
   system-tests/kafka-applications/check
+}
+
+part_mirror() {
+  require_clients
+  require_debian kcat:kcat
+  system-tests/mirror/check
 }
 
 part_test-kit() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # MirrorMaker 2 of Kafka 4.3.1 passes some top-level options of its properties file to the Connect worker, such as
 # offset.storage.partitions, and drops others, such as offset.flush.interval.ms and plugin.discovery. Those take effect only
-# with the target cluster's name as a prefix, as in examples/kafka-connect/mirror.properties.
+# with the target cluster's name as a prefix, as in system-tests/kafka-ecosystem/mirror-maker.properties.
 #
 # Output seen:
 #   offset.storage.partitions: 1 at the top level, 1 with the prefix

@@ -71,12 +71,12 @@ class Program:
         self.parsed += [json.loads(line) if line.startswith("{") else None for line in self.lines[len(self.parsed):]]
         return [event for event in self.parsed if event]
 
-    def until(self, what, condition):
+    def until(self, what, condition, interval=0.1):
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not condition():
             check(self.is_running() or condition(), f"{self.name} exited before {what}{self.tail()}")
             check(time.monotonic() < deadline, f"{self.name} timed out before {what}{self.tail()}")
-            time.sleep(0.1)
+            time.sleep(interval)
 
     def finish(self, terminate=False):
         """Ends the input, or sends SIGTERM, and returns the output of a successful exit."""

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import harness
 from harness import PORT, ROOT, Cluster, Failure, Program, check
+from real_kafka import Kafka
 
 HERE = Path(__file__).resolve().parent
 WORK = Path(sys.argv[1])
@@ -114,34 +115,15 @@ def word_count(cluster):
     return f"{len(lines)} words"
 
 
-def start_kafka():
-    """Returns the address of a real Kafka broker, and its process."""
-    path = classpath(ROOT / "bench/kafka/pom.xml")
-    address, controller = f"127.0.0.1:{PORT + 50}", f"127.0.0.1:{PORT + 51}"
-    properties = WORK / "kafka.properties"
-    properties.write_text("\n".join([
-        "process.roles=broker,controller", "node.id=1", f"controller.quorum.voters=1@{controller}",
-        f"listeners=PLAINTEXT://{address},CONTROLLER://{controller}", "controller.listener.names=CONTROLLER",
-        f"log.dirs={WORK / 'kafka'}", "num.partitions=2", "log.cleanup.policy=compact", "log.cleaner.dedupe.buffer.size=2000000",
-        "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
-        "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
-        "log.retention.hours=8760", "message.max.bytes=3000000"]))
-    java("StorageTool", path, "kafka.tools.StorageTool", "format", "-t", "A" * 21 + "Q", "-c", properties).finish()
-    broker = java("Kafka", path, "kafka.Kafka", properties)
-    broker.until("it served metadata", lambda: kcat(address, "-L", "-m", "2").returncode == 0)
-    return address, broker
-
-
 def kcat(address, *arguments, text=None):
     return subprocess.run(["kcat", "-b", address, *arguments], input=text, capture_output=True, encoding="utf-8",
                           timeout=harness.TIMEOUT_SECONDS)
 
 
-def mirror(cluster):
-    source, broker = start_kafka()
-    filler = java("MigrationSource", classpath(ROOT / "bench/kafka/pom.xml"), HERE / "MigrationSource.java", source)
-    cluster.balsa("topic", "create", "mirrored-prepared", "--partitions", 1,
-                  "--config", "retention.ms=-1", "--config", "max.message.bytes=4000000").finish()
+def mirror_maker(cluster):
+    kafka = Kafka(WORK / "kafka", lambda name, *arguments: java(name, classpath(ROOT / "bench/kafka/pom.xml"), *arguments),
+                  options=["num.partitions=2"]).create()
+    source = kafka.bootstrap
     count = 2000
     written = kcat(source, "-P", "-t", "mirrored", "-K", "=", text="".join(f"key {n}=value {n}\n" for n in range(count)))
     check(written.returncode == 0, written.stderr)
@@ -157,65 +139,25 @@ def mirror(cluster):
 
     expected = content(source)
     check(len(expected) == count, f"Kafka holds {len(expected)} records")
-    filler.finish()
-    command, arguments = ROOT / "examples/kafka-connect/mirror", (source, cluster.kafka, "mirrored,mirrored-.*")
-    maker = Program("MirrorMaker", command, *arguments)
+    properties = WORK / "mirror-maker.properties"
+    properties.write_text((HERE / properties.name).read_text() + f"kafka.bootstrap.servers={source}\nbalsa.bootstrap.servers={cluster.kafka}\n")
+    maker = java("MirrorMaker", classpath(ROOT / "examples/kafka-connect/pom.xml"), "org.apache.kafka.connect.mirror.MirrorMaker",
+                 properties, "--clusters", "balsa")
     maker.until("it copied the topic", slowly(lambda: content(cluster.kafka) == expected))
 
-    def sizes():
-        return kcat(cluster.kafka, "-C", "-t", "mirrored-large", "-e", "-f", "%S ").stdout.split()
+    def committed():
+        lag = json.loads("".join(cluster.balsa("group", "lag", "migrants", "-o", "json").finish()))
+        return sum(partition.get("committed_offset", 0) for partition in lag["partitions"])
 
-    def committed(group):
-        lag = json.loads("".join(cluster.balsa("group", "lag", group, "-o", "json").finish()))
-        return [partition.get("committed_offset") for partition in lag["partitions"]]
-
-    maker.until("it copied the large records", slowly(lambda: sizes() == ["2000000", "5000000", "3"]))
-    maker.until("the group had no lag", slowly(lambda: sum(committed("migrants")) == count))
-    comparison = Program("the comparison", command, "--compare", *arguments)
-    for group in ("unread", "connect-archive"):
-        check(committed(group) == [0], f"{group} has the offsets {committed(group)}")
-    for topic, options in {"mirrored": ["retention.ms=31536000000", "cleanup.policy=compact", "max.message.bytes=3000000"],
-                           "mirrored-prepared": ["retention.ms=-1", "max.message.bytes=4000000"]}.items():
-        described = cluster.balsa("topic", "describe", topic).finish()
-        check(set(options) <= set(" ".join(described).split()), f"{topic} lacks one of {options}: {described}")
-    check(comparison.finish() == ["The copy is complete. Topics compared: 3"], f"the comparison printed{comparison.tail()}")
-
-    # A record that Balsa rejects ends the command, and the comparison names it among other differences.
-    cluster.balsa("topic", "alter", "mirrored-prepared", "--config", "max.message.bytes=10", "--config", "retention.ms=3600000").finish()
-    check(kcat(source, "-P", "-t", "mirrored-prepared", text="rejected\n").returncode == 0, "the write to Kafka failed")
-    cluster.balsa("group", "reset-offsets", "unread", "--to", "latest", "--yes").finish()
-    check(exit_code(maker) == 1 and any("RecordTooLargeException" in line for line in maker.errors), f"MirrorMaker ended{maker.tail()}")
-    cluster.balsa("group", "delete", "connect-archive", "--yes").finish()
-    check(kcat(source, "-P", "-t", "mirrored", "-p", "0", "-K", "=", text="late=record\n").returncode == 0, "the write to Kafka failed")
-    late = sum(line.startswith("0 ") for line in expected)
-    comparison = Program("the second comparison", command, "--compare", *arguments)
-    check(exit_code(comparison) == 1 and comparison.lines == [
-        f"difference: mirrored-0 lacks the record at Kafka's offset {late} as its key's latest",
-        "difference: group connect-archive on mirrored-large-0 has no offset on Balsa; it should be 0",
-        "difference: group unread on mirrored-large-0 can skip records: its offset on Balsa is 3, not 0",
-        "difference: mirrored-prepared has retention.ms=31536000000 on Kafka and 3600000 on Balsa",
-        "difference: mirrored-prepared has max.message.bytes=3000000 on Kafka and 10 on Balsa",
-        "difference: mirrored-prepared-0 lacks the record at Kafka's offset 0",
-        "The copy differs from the original. Differences: 6"], f"the comparison printed {comparison.lines}{comparison.tail()}")
-    written = {topic for topic in topics(source) if not topic.startswith("__")}
-    check(written == {"mirrored", "mirrored-large", "mirrored-prepared"}, f"Kafka has the topics {written}")
-    broker.process.kill()
+    maker.until("it copied the group", slowly(lambda: "migrants" in "".join(cluster.balsa("group", "list").finish())))
+    maker.until("the group had no lag", slowly(lambda: committed() == count))
+    maker.finish(terminate=True)
+    kafka.kill()
 
     check(kcat(cluster.kafka, "-P", "-t", "mirrored", "-K", "=", text="new=on Balsa\n").returncode == 0, "the write to Balsa failed")
     resumed = kcat(cluster.kafka, "-G", "migrants", "-X", "auto.offset.reset=earliest", "-e", "mirrored")
     check(resumed.stdout == "on Balsa\n", f"the group continued with {resumed.stdout[:200]!r}: {resumed.stderr}")
-    own = {topic for topic in topics(cluster.kafka) if topic.endswith(".internal")}
-    check(own and all(topic.startswith("mm2-") or topic == "kafka.checkpoints.internal" for topic in own), f"the guide omits one of {own}")
-    return f"{count} records with their partitions, offsets and timestamps, large records, topic options and the positions of groups"
-
-
-def exit_code(program):
-    wait(f"{program.name} ended", lambda: not any(reader.is_alive() for reader in program.readers))
-    return program.process.wait()
-
-
-def topics(address):
-    return {topic["topic"] for topic in json.loads(kcat(address, "-L", "-J").stdout)["topics"]}
+    return f"{count} records with their partitions and timestamps, and the position of a group"
 
 
 def connect(cluster, file):
@@ -278,7 +220,7 @@ def main():
     stages = [
         {"compaction": compaction, "word-count": word_count, "connect": connect_and_compact},
         {"smoke": smoke},
-        {"mirror": mirror, "connect": lambda cluster: connect(cluster, "README.md")}]
+        {"mirror-maker": mirror_maker, "connect": lambda cluster: connect(cluster, "README.md")}]
     check(set(wanted) <= {name for stage in stages for name in stage}, f"unknown parts in {wanted}")
     cluster = CompactingCluster(WORK)
     failed = []

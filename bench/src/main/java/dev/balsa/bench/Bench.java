@@ -17,6 +17,7 @@ import dev.balsa.bench.scenario.Density;
 import dev.balsa.bench.scenario.LeaderKills;
 import dev.balsa.bench.scenario.LoadedFailover;
 import dev.balsa.bench.scenario.MetricsCost;
+import dev.balsa.bench.scenario.Mirroring;
 import dev.balsa.bench.scenario.Move;
 import dev.balsa.bench.scenario.Operations;
 import dev.balsa.bench.scenario.Restart;
@@ -56,6 +57,7 @@ import picocli.CommandLine.Option;
             TestClusterCost.class,
             Move.class,
             Tiering.class,
+            Mirroring.class,
             Search.class,
             Compaction.class,
             ConsumerGroups.class,

@@ -32,15 +32,18 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaCluster implements LogCluster {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** The JVM flags of Kafka's start script and the same heap size as Balsa. */
-    private static final List<String> BENCHMARK_JVM_OPTIONS = List.of(
-            "-Xms1g",
-            "-Xmx1g",
+    /** The JVM flags of Kafka's start scripts, without the heap size. */
+    public static final List<String> SCRIPT_JVM_OPTIONS = List.of(
             "-XX:+UseG1GC",
             "-XX:MaxGCPauseMillis=20",
             "-XX:InitiatingHeapOccupancyPercent=35",
             "-XX:+ExplicitGCInvokesConcurrent",
             "-Djava.awt.headless=true");
+
+    /** The heap has the same size as Balsa's. */
+    private static final List<String> BENCHMARK_JVM_OPTIONS = Stream.concat(
+                    Stream.of("-Xms1g", "-Xmx1g"), SCRIPT_JVM_OPTIONS.stream())
+            .toList();
 
     private final Path directory;
     private final int brokers;

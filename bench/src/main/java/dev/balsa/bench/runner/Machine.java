@@ -97,6 +97,10 @@ public final class Machine {
                 / 1024;
     }
 
+    public static double peakResidentMib(long pid) {
+        return number(pid + "/status", "VmHWM:") / 1024.0;
+    }
+
     /** Returns the count of the process with the most. */
     public static int openFiles(List<Long> pids) {
         return pids.stream()

@@ -10,12 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /** Calls that are banned everywhere, including in tests. */
 class BannedCallsTest {
-    /** Polls Kafka and MirrorMaker for as long as it runs, since neither notifies it of new topics or failed tasks. */
-    private static final Path MIGRATION = Path.of("examples/kafka-connect/Migration.java");
-
     /** Entry points, which may set the exit status. */
     private static final Set<Path> LAUNCHERS = Set.of(
-            MIGRATION,
             Path.of("bench/src/main/java/dev/balsa/bench/Bench.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/Balsa.java"),
             Path.of("client/conformance/drivers/java/Driver.java"),
@@ -27,10 +23,7 @@ class BannedCallsTest {
     @Test
     void noCodeSleeps() {
         Pattern sleep = Pattern.compile("\\b(Thread|TimeUnit\\.[A-Z]+)\\.sleep\\b");
-        List<SourceTree.Source> others = SourceTree.java().stream()
-                .filter(source -> !source.path().equals(MIGRATION))
-                .toList();
-        assertEquals(List.of(), SourceTree.findAll(others, sleep));
+        assertEquals(List.of(), SourceTree.findAll(SourceTree.java(), sleep));
     }
 
     @Test
