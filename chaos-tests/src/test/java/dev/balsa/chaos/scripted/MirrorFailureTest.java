@@ -255,6 +255,20 @@ class MirrorFailureTest {
     }
 
     @Test
+    void forcedPromotionRaisesAnOffsetThatTheLogStartHasPassed() {
+        steps.runUntilEqual();
+        source.log(RESULTS).appendInTransaction(7, record(null, "holds the offsets"));
+        append("d");
+        commit(3);
+        orders().deleteBefore(3);
+        cluster.eventually(() -> assertEquals(List.of("d"), copy.values("orders", 0)));
+        assertEquals(2, committed());
+
+        steps.forcePromotion();
+        assertEquals(3, committed());
+    }
+
+    @Test
     void offsetThatIsPendingOrBeyondTheEndIsNamedAndNotCopied() {
         steps.runUntilEqual();
         source.group("readers").pending().add(ORDERS);

@@ -7,6 +7,8 @@ import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
@@ -14,6 +16,7 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
 import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -69,6 +72,24 @@ final class CopyCluster {
             request.setPageToken(page.getNextPageToken());
         } while (!request.getPageToken().isEmpty());
         return mirrors;
+    }
+
+    /** Lists the groups of all coordinators. */
+    List<String> groups() {
+        return tasks.retry(() -> {
+            List<String> groups = new ArrayList<>();
+            var request = ListGroupsRequest.newBuilder();
+            do {
+                var page = callOnce("", GroupServiceGrpc.getListGroupsMethod(), request.build());
+                if (page.getUnreachablePartitionsCount() > 0) {
+                    throw MirrorException.unavailable(
+                            "a group coordinator of the copy is unavailable; see `balsa cluster health`");
+                }
+                page.getGroupsList().forEach(each -> groups.add(each.getGroup()));
+                request.setPageToken(page.getNextPageToken());
+            } while (!request.getPageToken().isEmpty());
+            return groups;
+        });
     }
 
     /** Also learns the leaders. */

@@ -6,8 +6,6 @@ import dev.balsa.mirror.Source.Group;
 import dev.balsa.mirror.Source.Position;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
-import dev.balsa.proto.v1.GroupServiceGrpc;
-import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.MirrorQueue;
 import dev.balsa.proto.v1.MirrorTopic;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
@@ -159,12 +157,7 @@ final class GroupPositions {
     /** Describes the groups with a position on the copy that the source lacks: local ones, or deleted ones. */
     List<String> onlyOnCopy(Set<String> atSource) {
         Map<String, Group> local = new TreeMap<>();
-        var request = ListGroupsRequest.newBuilder();
-        do {
-            var page = context.copy().call(GroupServiceGrpc.getListGroupsMethod(), request.build());
-            page.getGroupsList().forEach(each -> local.put(each.getGroup(), new Group(each.getGroup(), false, false)));
-            request.setPageToken(page.getNextPageToken());
-        } while (!request.getPageToken().isEmpty());
+        context.copy().groups().forEach(name -> local.put(name, new Group(name, false, false)));
         context.activeTopics()
                 .forEach(topic -> topic.mirror()
                         .getQueuesList()

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 final class GroupSync {
     /** With the longest metadata, this keeps a request below the brokers' limit of 1 MiB. */
-    private static final int MAX_OFFSETS = 200;
+    static final int MAX_OFFSETS = 200;
 
     /** Replacing a queue is an entry of the metadata log, so only every so many rounds do it. */
     private static final int ROUNDS_PER_QUEUE_IMPORT = 3;

@@ -69,9 +69,11 @@ final class LogComparison {
             @Nullable String difference) {}
 
     private final MirrorContext context;
+    private final Progress progress;
 
     LogComparison(MirrorContext context) {
         this.context = context;
+        this.progress = new Progress(context);
     }
 
     /** Compares all offsets that both sides have. Retention and compaction may interfere, so a failure is repeated. */
@@ -171,6 +173,10 @@ final class LogComparison {
                 context.source().newReader(started.getFirst().partition.topic().sourceClusterId())) {
             reader.seek(offsets);
             while (!open.isEmpty()) {
+                progress.log(() -> "comparing " + Texts.some(open.keySet()) + ": "
+                        + open.values().stream()
+                                .mapToLong(scan -> scan.endOffset - scan.comparedOffset)
+                                .sum() + " offsets remain");
                 readSource(reader, open);
                 readCopy(open.values());
                 List<TopicPartition> done = open.values().stream()

@@ -10,11 +10,13 @@ import java.util.stream.Stream;
 
 /** The commands that need no source. They run on a task of the scheduler, and may throw {@link MirrorException}. */
 public final class MirrorAdmin {
+    private final Tasks tasks;
     private final CopyCluster copy;
     private final MirrorSettings settings;
 
     public MirrorAdmin(Scheduler scheduler, CopyTransport transport, MirrorSettings settings) {
-        this.copy = new CopyCluster(new Tasks(scheduler, settings.tuning()), transport, settings.tuning());
+        this.tasks = new Tasks(scheduler, settings.tuning());
+        this.copy = new CopyCluster(tasks, transport, settings.tuning());
         this.settings = settings;
     }
 
@@ -49,6 +51,13 @@ public final class MirrorAdmin {
                     .add(
                             "nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial, and groups may read records again");
         }
+        // Without mirrors, this repeats a command that may have died just after its promotion.
+        List<TopicState> promoted = mirrors.isEmpty() ? topics : mirrors;
+        findings.notes()
+                .addAll(new TrailingOffsets(tasks, copy)
+                        .raise(promoted.stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .toList()));
         for (TopicState topic : topics) {
             TopicStatus status = TopicStatus.of(topic.mirror());
             findings.add(

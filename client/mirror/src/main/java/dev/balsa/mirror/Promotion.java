@@ -169,6 +169,7 @@ final class Promotion {
 
     /** Waits until every partition has reached the cut or has stopped, or none advances. */
     private void awaitCut() {
+        var progress = new Progress(context);
         long lastTotal = Long.MIN_VALUE;
         long advancedAtMs = 0;
         while (true) {
@@ -198,6 +199,13 @@ final class Promotion {
                 problems.addAll(Texts.byCause(behind));
                 return;
             }
+            progress.log(() -> "copying the rest of " + Texts.some(behind.keySet()) + ": "
+                    + cut.entrySet().stream()
+                            .mapToLong(each -> Math.max(
+                                    0,
+                                    each.getValue().endOffset() - each.getKey().endOffset()))
+                            .sum()
+                    + " offsets remain");
             context.tasks().pause();
         }
     }

@@ -22,8 +22,6 @@ final class Reporter {
     /** Brokers keep no more details for each topic and state. */
     private static final int MAX_DETAILS = 4;
 
-    private static final int INTERVALS_PER_PROGRESS_LINE = 3;
-
     /** A wait as short as an election is reported, but not logged. */
     private static final int QUIET_STEPS = 2;
 
@@ -155,7 +153,7 @@ final class Reporter {
 
     private void logProgress() {
         long elapsedMs = context.nowMs() - progressAtMs;
-        if (elapsedMs < INTERVALS_PER_PROGRESS_LINE * context.intervalMs() && !lastProgress.isEmpty()) {
+        if (elapsedMs < Progress.INTERVALS_PER_LINE * context.intervalMs() && !lastProgress.isEmpty()) {
             return;
         }
         List<MirrorPartition> reports = context.allPartitions().stream()

@@ -96,9 +96,12 @@ final class Verification {
 
     /** Repeats a comparison until it finds nothing, or the same for a while. */
     private void awaitNone(Supplier<List<String>> comparison) {
+        var progress = new Progress(context);
         List<String> differences = context.tasks().retry(comparison);
         for (long changedAtMs = context.nowMs();
                 !differences.isEmpty() && context.nowMs() - changedAtMs < context.stallMs(); ) {
+            String first = differences.getFirst();
+            progress.log(() -> "waiting for the mirror: " + first);
             context.tasks().sleep(context.intervalMs() / 2);
             context.tasks().retryRun(this::discover);
             List<String> latest = context.tasks().retry(comparison);
