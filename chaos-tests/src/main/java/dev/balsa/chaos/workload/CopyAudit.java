@@ -166,12 +166,27 @@ public final class CopyAudit {
                 }));
     }
 
+    /** Checks that no committed offset is below these log starts, from where a consumer may reset to the end. */
+    void checkOffsetsFrom(Map<TopicPartition, Long> starts) {
+        for (String group : source.groups.keySet().stream()
+                .filter(name -> !source.group(name).isShare())
+                .toList()) {
+            positions(group).forEach((partition, position) -> {
+                coverage.count(Invariant.MIRROR_OFFSETS);
+                if (position.offset() < starts.getOrDefault(partition, 0L)) {
+                    throw Invariant.MIRROR_OFFSETS.violation(
+                            group + " has " + position + ", below the start of " + partition);
+                }
+            });
+        }
+    }
+
     /** Returns nothing for a client's own commit, and for a queue that skips no record. */
     private Optional<ModelCluster.Commit> commitOf(String group, TopicPartition partition, Source.Position position) {
         boolean isShare = source.group(group).isShare();
-        if (isShare
-                ? position.offset() <= source.log(partition).startOffset()
-                : position.metadata().startsWith(LOCAL)) {
+        // A forced promotion raises offsets to the log start, which skips no record.
+        boolean mayBeRaised = position.offset() <= source.log(partition).startOffset();
+        if (isShare ? mayBeRaised : position.metadata().startsWith(LOCAL)) {
             return Optional.empty();
         }
         return Optional.of((isShare
@@ -179,7 +194,8 @@ public final class CopyAudit {
                         : Stream.ofNullable(source.commits.get(position.metadata())))
                 .filter(commit -> commit.group().equals(group)
                         && commit.partition().equals(partition)
-                        && commit.offset() == position.offset())
+                        && (commit.offset() == position.offset()
+                                || (mayBeRaised && commit.offset() < position.offset())))
                 .min(Comparator.comparingLong(ModelCluster.Commit::atMs))
                 .orElseThrow(() ->
                         Invariant.MIRROR_OFFSETS.violation(group + " never had " + position + " on " + partition)));

@@ -11,6 +11,7 @@ import dev.balsa.simulation.engine.Randomness;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -140,10 +141,17 @@ public final class MirrorLoad {
             }
             traffic.stop();
         }
+        Map<TopicPartition, Long> starts = new TreeMap<>();
+        audit.client
+                .partitions(List.of(SourceTraffic.INPUT))
+                .forEach(partition -> starts.put(partition, audit.client.startOffset(partition)));
         moved.onPromotionBegun();
         CompletableFuture<?> written =
                 driver.start(() -> IntStream.range(0, 8).forEach(_ -> await(() -> moved.write(audit.client))));
         await(() -> operator.promote(driver, isForced));
+        if (isForced) {
+            audit.checkOffsetsFrom(starts);
+        }
         context.coverage().count(isForced ? Coverage.Event.FORCED_PROMOTIONS : Coverage.Event.PROMOTIONS);
         driver.scheduler().await(written, Long.MAX_VALUE);
     }

@@ -64,7 +64,7 @@ final class MovedClients {
         return true;
     }
 
-    /** Keeps the offset, so that only the time of the commit tells a late import that it is late. */
+    /** Keeps a valid offset, so that only the time of the commit tells a late import that it is late. */
     private void commit(CopyClient client, TopicPartition partition) {
         FetchedOffset previous =
                 client.offsets(SourceTraffic.READERS).getOrDefault(partition, FetchedOffset.getDefaultInstance());
@@ -72,7 +72,7 @@ final class MovedClients {
         var request = CommitOffsetsRequest.newBuilder().setGroup(SourceTraffic.READERS);
         request.addOffsetsBuilder()
                 .setTarget(RawProduce.wire(partition))
-                .setOffset(previous.getOffset())
+                .setOffset(Math.max(previous.getOffset(), source.log(partition).startOffset()))
                 .setMetadata(CopyAudit.LOCAL);
         client.attempt(
                         OffsetServiceGrpc.getCommitOffsetsMethod(),

@@ -51,11 +51,10 @@ public final class MirrorAdmin {
                     .add(
                             "nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial, and groups may read records again");
         }
-        // Without mirrors, this repeats a command that may have died just after its promotion.
-        List<TopicState> promoted = mirrors.isEmpty() ? topics : mirrors;
+        // Also for topics that were promoted already, by a command that may have died just afterwards.
         findings.notes()
                 .addAll(new TrailingOffsets(tasks, copy)
-                        .raise(promoted.stream()
+                        .raise(topics.stream()
                                 .flatMap(topic -> topic.partitions().stream())
                                 .toList()));
         for (TopicState topic : topics) {

@@ -24,7 +24,7 @@ class TombstoneHorizonTest {
         assertEquals(1_000, horizon.syncedAtMs());
 
         assertEquals(needsAudit, horizon.advance(10, caughtUpAtMs, RETENTION_MS));
-        assertEquals(needsAudit ? 1_000 : 1_050, horizon.syncedAtMs());
+        assertEquals(needsAudit ? TombstoneHorizon.LONG_AGO_MS : 1_050, horizon.syncedAtMs());
     }
 
     @Test
@@ -34,7 +34,7 @@ class TombstoneHorizonTest {
         assertTrue(horizon.advance(10, 1_060, RETENTION_MS));
         horizon.onAuditStarted();
         assertTrue(horizon.advance(10, 1_070, RETENTION_MS));
-        assertEquals(1_000, horizon.syncedAtMs());
+        assertEquals(TombstoneHorizon.LONG_AGO_MS, horizon.syncedAtMs());
 
         horizon.onAuditPassed();
         assertEquals(1_050, horizon.syncedAtMs());
