@@ -2,7 +2,7 @@
 # kafkajs 2.2.4 against Kafka 4.4.0: admin.resetOffsets({earliest: true}) does not make a group start at the beginning.
 # It commits -2, or -1 for the end, instead of looking the offset up. The consumer takes both for "no offset" and then
 # follows its own fromBeginning, so it can do the opposite of the reset. admin.setOffsets with a real offset works.
-# Balsa treats a negative commit as a removal, to the same effect for the consumer.
+# Balsa stores a negative offset as Kafka does.
 #
 # Output seen, with the records a, b and c in the topic and d written after the consumer's first fetch:
 #   earliest=true stores -2; fromBeginning=false reads d

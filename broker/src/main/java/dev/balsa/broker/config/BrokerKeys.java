@@ -237,6 +237,12 @@ public final class BrokerKeys {
             ConfigType.number(1, 86_400_000),
             "3000",
             GroupOptions.HEARTBEAT_INTERVAL_MS.doc());
+    public static final ConfigKey<String> GROUP_CONSUMER_MIGRATION_POLICY = key(
+            "group.consumer.migration.policy",
+            ConfigType.choice(List.of("bidirectional", "upgrade", "downgrade", "disabled")),
+            "bidirectional",
+            "Whether a running group may change from Kafka's classic protocol to server-side assignment (upgrade),"
+                    + " and back (downgrade).");
     public static final ConfigKey<Integer> GROUP_MAX_SIZE = key(
             "group.max.size", ConfigType.number(1, 10_000), "2000", "Maximum number of members in a consumer group.");
     public static final ConfigKey<Integer> OFFSETS_RETENTION_MINUTES = key(

@@ -114,7 +114,7 @@ final class OffsetService implements BindableService {
                     .setTopicId(Objects.toString(offset.topicId(), ""));
             Optional.ofNullable(fetched.error()).ifPresent(CommonMessages.into(message::setError));
             CommittedOffset committed = offset.committed();
-            if (committed != null) {
+            if (committed != null && committed.isPosition()) {
                 message.setOffset(committed.offset())
                         .setMetadata(committed.metadata())
                         .setCommittedAtMs(committed.committedAtMs());

@@ -11,6 +11,7 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.ListenerConfig;
 import dev.balsa.broker.config.ListenerProtocol;
+import dev.balsa.broker.config.MigrationPolicy;
 import dev.balsa.broker.config.OptionCatalog;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -51,6 +52,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -408,6 +410,8 @@ public final class BrokerSettings {
                 defaults.defaultRebalanceTimeoutMs(),
                 offsetRetention.toMillis(),
                 config.get(BrokerKeys.GROUP_MAX_SIZE),
+                MigrationPolicy.valueOf(
+                        config.get(BrokerKeys.GROUP_CONSUMER_MIGRATION_POLICY).toUpperCase(Locale.ROOT)),
                 heap.account(HeapUse.GROUPS).maxBytes() / groupTopicPartitions(),
                 Math.max(1, stateShare(diskBytes) / groupTopicPartitions()),
                 HeapMeter.Cached.GROUPS.limitBytes(heap) / groupTopicPartitions(),

@@ -53,6 +53,8 @@ public final class Coverage {
         PRODUCERS_EXPIRED,
         TRANSACTIONAL_IDS_EXPIRED,
         OFFSETS_EXPIRED,
+        GROUP_UPGRADES,
+        GROUP_DOWNGRADES,
         WORKER_PAUSES,
         SHUTDOWNS_COMPLETED,
         SHUTDOWNS_INTERRUPTED,

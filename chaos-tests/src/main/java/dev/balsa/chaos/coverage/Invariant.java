@@ -15,6 +15,7 @@ public enum Invariant implements Counter {
     NO_FALSE_ROLLBACK,
     PRODUCE_STREAM,
     CLASSIC_GROUP,
+    MIXED_GROUP,
     SHARE_GROUP,
     MEMBERSHIP,
     COMPACTION,

@@ -2,7 +2,6 @@ package dev.balsa.chaos.simulated;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin.IdOrigin;
@@ -13,9 +12,6 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.Futures;
-import dev.balsa.broker.frontend.BrokerApi;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.List;
@@ -24,8 +20,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -40,10 +34,6 @@ final class ClassicGroupClient {
     private static final long CALL_TIMEOUT_MS = 1_000;
     private static final int REQUEST_BYTES = 100;
 
-    private interface Call<T> {
-        CompletableFuture<T> send(BrokerApi api, RequestContext context);
-    }
-
     private enum Step {
         JOIN,
         SYNC,
@@ -51,7 +41,7 @@ final class ClassicGroupClient {
     }
 
     private final SimulatedClientContext context;
-    private final List<SimulatedMachine> machines;
+    private final CoordinatorCaller caller;
     private final ClassicGroupOracle oracle;
     private final String instanceId;
     private final Randomness random;
@@ -63,7 +53,6 @@ final class ClassicGroupClient {
     /** The members to assign to; empty unless this one leads. */
     private Set<String> followers = Set.of();
 
-    private int broker;
     private boolean isSettling;
     private boolean isStopped;
 
@@ -75,18 +64,19 @@ final class ClassicGroupClient {
             int number,
             String instanceId) {
         this.context = context;
-        this.machines = machines;
         this.oracle = oracle;
         this.instanceId = instanceId;
         this.random = context.world().random("classic-member-" + number);
+        this.caller = new CoordinatorCaller(context.world(), machines, random, this::onFailure, this::start);
     }
 
     void start() {
-        after(random.between(1, step == Step.HEARTBEAT ? 400 : 60), this::act);
+        caller.after(random.between(1, step == Step.HEARTBEAT ? 400 : 60), this::act);
     }
 
     void settle() {
         isSettling = true;
+        caller.settle();
     }
 
     void stop() {
@@ -118,7 +108,7 @@ final class ClassicGroupClient {
                     commit();
                 }
                 var beat = new GroupRequest.ClassicHeartbeat(GROUP, memberId, instanceId, generation);
-                call(
+                caller.call(
                         (api, request) -> api.classicGroups().heartbeat(request, beat, REQUEST_BYTES),
                         CALL_TIMEOUT_MS,
                         _ -> {});
@@ -136,7 +126,7 @@ final class ClassicGroupClient {
                 new MemberProfile(id, instanceId, "", "", Subscription.NONE, "", SESSION_MS, 0, REBALANCE_MS),
                 "simulated",
                 List.of(new ClassicMember.Protocol("only", bytes("version " + metadataVersion))));
-        call(
+        caller.call(
                 (api, request) -> api.classicGroups().join(request, join, REQUEST_BYTES),
                 REBALANCE_MS + CALL_TIMEOUT_MS,
                 joined -> {
@@ -168,7 +158,7 @@ final class ClassicGroupClient {
         Map<String, ClassicSync.Assignment> shares = new TreeMap<>();
         followers.forEach(id -> shares.put(id, share));
         var sync = new ClassicSync(GROUP, memberId, instanceId, generation, "", "", shares);
-        call(
+        caller.call(
                 (api, request) -> api.classicGroups().sync(request, sync, REQUEST_BYTES),
                 REBALANCE_MS + CALL_TIMEOUT_MS,
                 group -> {
@@ -186,45 +176,12 @@ final class ClassicGroupClient {
         long latest = oracle.latestGeneration();
         var offset = new GroupRequest.Commit.Offset(context.workload().topic(), null, 0, claimed, -1, "");
         var commit = new GroupRequest.Commit(GROUP, memberId, instanceId, claimed, 0, List.of(offset));
-        machines.get(broker).serve(delayUs(), api -> {
-            var _ = api.offsets()
-                    .commit(new SimulatedRequest(), commit, REQUEST_BYTES)
-                    .thenRun(() -> oracle.onCommitted(claimed, latest));
-        });
+        caller.send((api, request) -> api.offsets()
+                .commit(request, commit, REQUEST_BYTES)
+                .thenRun(() -> oracle.onCommitted(claimed, latest)));
     }
 
-    /** Sends a request, and starts the next iteration after its response or timeout. */
-    private <T> void call(Call<T> call, long timeoutMs, Consumer<T> onResponse) {
-        SimulatedMachine machine = machines.get(broker);
-        SimulatedRequest request = new SimulatedRequest();
-        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
-        var _ = outcome.thenAccept(handler -> after(0, () -> {
-            handler.run();
-            start();
-        }));
-        boolean isLost = !isSettling && random.chance(0.03);
-        machine.serve(delayUs(), api -> {
-            var _ = call.send(api, request).whenComplete((response, error) -> {
-                if (!isLost) {
-                    after(
-                            random.between(0, 20),
-                            () -> outcome.complete(
-                                    error == null
-                                            ? () -> onResponse.accept(response)
-                                            : () -> onFailure(Futures.failure(error))));
-                }
-            });
-        });
-        after(
-                timeoutMs,
-                () -> outcome.complete(() -> {
-                    machine.serve(delayUs(), _ -> request.cancel());
-                    broker = (broker + 1) % machines.size();
-                }));
-    }
-
-    private void onFailure(Failure failure) {
-        ErrorReason reason = failure.reason();
+    private boolean onFailure(ErrorReason reason) {
         if (reason == ErrorReason.UNKNOWN_MEMBER || reason == ErrorReason.FENCED_INSTANCE_ID) {
             // A delayed join of this member's earlier process can fence it.
             memberId = "";
@@ -232,16 +189,9 @@ final class ClassicGroupClient {
         } else if (reason == ErrorReason.REBALANCE_IN_PROGRESS || reason == ErrorReason.ILLEGAL_GENERATION) {
             step = Step.JOIN;
         } else {
-            broker = (broker + 1) % machines.size();
+            return false;
         }
-    }
-
-    private long delayUs() {
-        return random.between(100, 20_000);
-    }
-
-    private void after(long delayMs, Runnable task) {
-        context.world().queue().in(SimulatedRun.us(delayMs), task);
+        return true;
     }
 
     private static Bytes bytes(String text) {

@@ -36,6 +36,7 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         }
         if (cluster.has(Feature.CLASSIC_GROUPS)) {
             all.add(new ClassicGroupWorkload(cluster));
+            all.add(new MixedGroupWorkload(cluster));
         }
         if (cluster.has(Feature.CLASSIC_GROUPS) && queues != null) {
             all.add(new ShareGroupWorkload(cluster));

@@ -233,7 +233,8 @@ class BrokerLayersTest {
                 .and(DescribedPredicate.not(API))
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
                         Product.KAFKA, Product.COMMON, MESSAGES, LISTENER, "dev.balsa.broker.error", SECURITY))
-                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic|TopicOption)$).*"))
+                .and(HasName.Predicates.nameMatching(
+                        "(?!.*[.](AuditLog|Bytes|ConsumerEncoding|GroupTopic|TopicOption)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()
                 .that()

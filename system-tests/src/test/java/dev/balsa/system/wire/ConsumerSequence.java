@@ -99,15 +99,19 @@ final class ConsumerSequence {
     }
 
     private Request request(Member member, Object epoch) {
+        return request(group, member.id(), member.instance(), epoch);
+    }
+
+    static Request request(String group, String memberId, String instance, Object epoch) {
         return Request.of(
                 ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                 "group_id: %s, member_id: %s, member_epoch: %s, instance_id: %s, rack_id: null, server_assignor: null,"
                         + " rebalance_timeout_ms: -1, subscribed_topic_names: null, subscribed_topic_regex: null,"
                         + " topic_partitions: null",
                 group,
-                member.id(),
+                memberId,
                 epoch,
-                member.instance());
+                instance);
     }
 
     private Request leave(Member member, int epoch) {

@@ -29,9 +29,7 @@ enum KnownDifference {
             "Member of a missing group",
             "ConsumerGroupHeartbeat <unknown \\w+> .*: GROUP_ID_NOT_FOUND / UNKNOWN_MEMBER_ID",
             "\\w*OffsetCommit <unknown member> .*: (GROUP_ID_NOT_FOUND|ILLEGAL_GENERATION) / UNKNOWN_MEMBER_ID"),
-    MIXED_PROTOCOLS(
-            "Mixed protocols",
-            "JoinGroup <consumer group> .error_code: MEMBER_ID_REQUIRED / INCONSISTENT_GROUP_PROTOCOL"),
+    STATIC_DOWNGRADE("Static downgrade", "JoinGroup <static downgrade> .(leader: '' / .*|members: absent / present)"),
     INTERRUPTED_REBALANCE(
             "Interrupted rebalance", "DescribeGroups <plain> .groups.members.member_assignment: '' / \\d+"),
     DESCRIPTION_FOR_OLDER_TOOLS(
@@ -44,7 +42,6 @@ enum KnownDifference {
     FETCH_BY_A_FORMER_MEMBER(
             "Fetch by a former member",
             "OffsetFetch <(future epoch|unknown member)> .*: (STALE_MEMBER_EPOCH|UNKNOWN_MEMBER_ID) / NONE"),
-    NEGATIVE_OFFSETS("Negative offsets", "OffsetFetch <negative offset> .*committed_offset: -2 / -1"),
     PENDING_FIRST_OFFSET("Pending first offset", "OffsetFetch <transaction, all> .*: absent / UNSTABLE_OFFSET_COMMIT"),
     SHARE_ASSIGNMENTS("Share assignments", "ShareGroupHeartbeat <plain> .assignment: null / present"),
     SHARE_START_OFFSETS(

@@ -11,6 +11,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Removes from a response what a broker is free to choose. */
 final class Normalizer {
+    /** The label of a SyncGroup whose assignment the coordinator may compute. */
+    static final String ANY_PARTITIONS = "any partitions";
+
     private static final Set<String> IDS = Set.of("topic_id", "member_id", "leader", "producer_id");
     private static final Set<String> TEXTS = Set.of(
             "error_message",
@@ -84,6 +87,9 @@ final class Normalizer {
                             "partitions", topic.getAsJsonArray("partitions").size()));
         }
 
+        if (request.label().startsWith(ANY_PARTITIONS)) {
+            copy.addProperty("assignment", Trees.text(copy.get("assignment")).replaceAll("0000000\\d", "n"));
+        }
         return normalize("", copy).getAsJsonObject();
     }
 

@@ -37,8 +37,10 @@ final class OffsetSequence {
         }
         Request commit = GroupRequests.commit(group);
         pair.call(commit.variant("long metadata", "committed_metadata: %s", "x".repeat(pair.any(4096, 4097))));
-        pair.call(commit.variant("negative offset", "committed_offset: -2"));
+        pair.call(commit.variant(
+                "negative offset", "committed_offset: %s, committed_metadata: note", pair.any(-1, -2, -1001)));
         pair.call(fetch.labeled("negative offset"));
+        pair.call(fetch.variant("negative offset", "topics: null").from(2));
         String unusual = pair.any("", group + "x".repeat(250));
         pair.call(pair.any(GroupRequests.find(0, unusual), GroupRequests.fetch(unusual), GroupRequests.commit(unusual))
                 .labeled("unusual group id"));

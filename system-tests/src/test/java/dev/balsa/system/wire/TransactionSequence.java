@@ -132,7 +132,7 @@ final class TransactionSequence {
                         PRODUCER + "group_id: %s, " + GroupRequests.NO_MEMBER + GroupRequests.OFFSETS,
                         id,
                         group)
-                .with("partition_index: %s, committed_offset: %s", pair.below(2), pair.below(100)));
+                .with("partition_index: %s, committed_offset: %s", pair.below(2), pair.below(100) - 20));
     }
 
     private Request end() {

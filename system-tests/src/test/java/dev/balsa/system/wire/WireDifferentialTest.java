@@ -62,27 +62,18 @@ class WireDifferentialTest {
     private static final List<String> JVM_OPTIONS =
             List.of("-Xms512m", "-Xmx768m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-    private static final Map<String, Consumer<Pair>> SEQUENCES = new TreeMap<>(Map.of(
-            "topics",
-            pair -> new TopicSequence(pair).run(),
-            "configs",
-            pair -> new ConfigSequence(pair).run(),
-            "acls",
-            pair -> new AccessSequence(pair).acls(),
-            "quotas",
-            pair -> new AccessSequence(pair).quotas(),
-            "credentials",
-            pair -> new AccessSequence(pair).credentials(),
-            "offsets",
-            OffsetSequence::run,
-            "classic",
-            pair -> new ClassicSequence(pair).run(),
-            "consumer",
-            pair -> new ConsumerSequence(pair).run(),
-            "transactions",
-            pair -> new TransactionSequence(pair).run(),
-            "workers",
-            pair -> new ShareSequence(pair).run()));
+    private static final Map<String, Consumer<Pair>> SEQUENCES = new TreeMap<>(Map.ofEntries(
+            Map.entry("topics", pair -> new TopicSequence(pair).run()),
+            Map.entry("configs", pair -> new ConfigSequence(pair).run()),
+            Map.entry("acls", pair -> new AccessSequence(pair).acls()),
+            Map.entry("quotas", pair -> new AccessSequence(pair).quotas()),
+            Map.entry("credentials", pair -> new AccessSequence(pair).credentials()),
+            Map.entry("offsets", OffsetSequence::run),
+            Map.entry("classic", pair -> new ClassicSequence(pair).run()),
+            Map.entry("consumer", pair -> new ConsumerSequence(pair).run()),
+            Map.entry("transactions", pair -> new TransactionSequence(pair).run()),
+            Map.entry("workers", pair -> new ShareSequence(pair).run()),
+            Map.entry("mixed", pair -> new MixedSequence(pair).run())));
 
     private final Findings findings = new Findings();
     private final AtomicLong nextSeed = new AtomicLong(FIRST_SEED);

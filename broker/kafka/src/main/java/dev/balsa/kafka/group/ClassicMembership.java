@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.group.state.Bytes;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.ClassicMember;
+import dev.balsa.broker.coordinator.group.state.ConsumerEncoding;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
@@ -61,7 +62,9 @@ final class ClassicMembership {
             protocols.add(new ClassicMember.Protocol(protocol.name(), Bytes.copyOf(protocol.metadata())));
             sizeBytes += protocol.metadata().length;
             if (body.protocolType().equals(ClassicGroup.CONSUMER) && sizeBytes <= 2 * GroupSettings.MAX_CLASSIC_BYTES) {
-                topics.addAll(ConsumerEncoding.topics(protocol.metadata()));
+                // As in Kafka, a classic group accepts bytes in another format.
+                ConsumerEncoding.readMetadata(protocols.getLast().metadata())
+                        .ifPresent(metadata -> topics.addAll(metadata.topics()));
             }
         }
         MemberProfile profile = new MemberProfile(
@@ -110,7 +113,17 @@ final class ClassicMembership {
     }
 
     private static JoinGroupResponseData joined(KafkaRequest request, Group group, String memberId) {
-        ClassicGroup classic = group.requireClassic();
+        ClassicGroup classic = group.classic();
+        if (classic == null) {
+            // Without a leader, the member asks for its assignment at once.
+            ClassicMember member =
+                    Objects.requireNonNull(group.member(memberId)).requireClassic();
+            return new JoinGroupResponseData()
+                    .setGenerationId(Math.toIntExact(member.generation()))
+                    .setProtocolType(ClassicGroup.CONSUMER)
+                    .setProtocolName(member.protocols().getFirst().name())
+                    .setMemberId(memberId);
+        }
         JoinGroupResponseData response = new JoinGroupResponseData()
                 .setGenerationId(Math.toIntExact(classic.generation()))
                 .setProtocolType(classic.protocolType())
@@ -148,11 +161,16 @@ final class ClassicMembership {
             sizeBytes += Parts.BYTES + share.assignment().length;
             // The coordinator rejects a larger request, which is therefore not worth decoding.
             boolean isDecoded = sizeBytes <= 2 * GroupSettings.MAX_CLASSIC_BYTES;
+            Bytes content = Bytes.copyOf(share.assignment());
             assignments.put(
                     share.memberId(),
                     new ClassicSync.Assignment(
-                            Bytes.copyOf(share.assignment()),
-                            isDecoded ? ConsumerEncoding.partitions(share.assignment()) : Map.of()));
+                            content,
+                            isDecoded
+                                    ? ConsumerEncoding.readAssignment(content)
+                                            .map(ConsumerEncoding.Assignment::partitions)
+                                            .orElse(Map.of())
+                                    : Map.of()));
         }
         ClassicSync sync = new ClassicSync(
                 body.groupId(),
@@ -166,8 +184,8 @@ final class ClassicMembership {
                 .classicGroups()
                 .sync(request, sync, sizeBytes)
                 .thenApply(group -> new SyncGroupResponseData()
-                        .setProtocolType(group.protocolType())
-                        .setProtocolName(group.assignor())
+                        .setProtocolType(group.classic() == null ? body.protocolType() : group.protocolType())
+                        .setProtocolName(group.classic() == null ? body.protocolName() : group.assignor())
                         .setAssignment(Objects.requireNonNull(group.member(body.memberId()))
                                 .requireClassic()
                                 .assignment()

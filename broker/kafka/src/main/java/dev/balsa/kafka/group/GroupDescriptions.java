@@ -2,6 +2,7 @@ package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
+import dev.balsa.broker.coordinator.group.state.ConsumerEncoding;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
@@ -13,11 +14,13 @@ import dev.balsa.kafka.protocol.AuthorizedOperations;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import dev.balsa.proto.v1.GroupListing;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Assignment;
@@ -31,6 +34,7 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 /** Serves DescribeGroups and ConsumerGroupDescribe. */
 final class GroupDescriptions {
     private static final int NOT_FOUND_VERSION = 6;
+    private static final byte CLASSIC_MEMBER_TYPE = 0;
     private static final byte CONSUMER_MEMBER_TYPE = 1;
 
     private GroupDescriptions() {}
@@ -87,11 +91,14 @@ final class GroupDescriptions {
                     .setClientId(profile.clientId())
                     .setClientHost(host(profile));
             if (classic == null) {
-                entry.setMemberMetadata(ConsumerEncoding.subscription(
-                                profile.subscription().topics()))
-                        .setMemberAssignment(ConsumerEncoding.assignment(member.assigned().keySet().stream()
-                                .map(key -> new TopicPartition(api.topicName(key.topicId()), key.partition()))
-                                .toList()));
+                Map<String, List<Integer>> assigned = new TreeMap<>();
+                TopicIds.byTopic(member.assigned().keySet())
+                        .forEach((id, partitions) -> assigned.put(api.topicName(id), partitions));
+                entry.setMemberMetadata(
+                                ConsumerEncoding.metadata(profile.subscription().topics(), Map.of())
+                                        .toArray())
+                        .setMemberAssignment(
+                                ConsumerEncoding.assignment(0, assigned).toArray());
             } else {
                 entry.setMemberAssignment(member.requireClassic().assignment().toArray());
                 if (isStable) {
@@ -146,7 +153,7 @@ final class GroupDescriptions {
                     .members()
                     .add(new ConsumerGroupDescribeResponseData.Member()
                             .setMemberId(member.id())
-                            .setMemberType(CONSUMER_MEMBER_TYPE)
+                            .setMemberType(member.classic() != null ? CLASSIC_MEMBER_TYPE : CONSUMER_MEMBER_TYPE)
                             .setInstanceId(Parts.orNull(profile.instanceId()))
                             .setMemberEpoch(
                                     member.away()

@@ -50,7 +50,7 @@ public final class GroupHandlers {
                         .withNote("Racks are ignored. A group changes its protocol only while it is empty."),
                 ApiHandler.of(ApiKeys.OFFSET_COMMIT, 2, 10, OffsetCommitRequestData.class, OffsetCommits::commit)
                         .onCoordinator()
-                        .withNote("The retention time is ignored. A negative offset removes the committed one."),
+                        .withNote("The retention time is ignored."),
                 ApiHandler.of(ApiKeys.OFFSET_DELETE, 0, 0, OffsetDeleteRequestData.class, OffsetCommits::delete)
                         .onCoordinator(),
                 ApiHandler.of(ApiKeys.OFFSET_FETCH, 1, 10, OffsetFetchRequestData.class, OffsetFetches::fetch)

@@ -78,18 +78,16 @@ final class OffsetCommits {
                 });
     }
 
-    /** Clients take a negative offset for none, and kafkajs commits one to recover from {@code OFFSET_OUT_OF_RANGE}. */
     private static GroupRequest.Commit.Offset offset(
             String topic, @Nullable UUID id, OffsetCommitRequestPartition partition) {
-        return partition.committedOffset() < 0
-                ? GroupRequest.Commit.Offset.removal(topic, id, partition.partitionIndex())
-                : new GroupRequest.Commit.Offset(
+        return new GroupRequest.Commit.Offset(
                         topic,
                         id,
                         partition.partitionIndex(),
                         partition.committedOffset(),
                         partition.committedLeaderEpoch(),
-                        Parts.orEmpty(partition.committedMetadata()));
+                        Parts.orEmpty(partition.committedMetadata()))
+                .allowingNegative();
     }
 
     private static OffsetCommitResponseData committed(OffsetCommitRequestData body, Map<Target, Errors> errors) {

@@ -263,12 +263,13 @@ public final class TransactionHandlers {
                 offsets.put(
                         new PartitionId(name, partition.partitionIndex()),
                         new GroupRequest.Commit.Offset(
-                                name,
-                                image == null ? null : image.id(),
-                                partition.partitionIndex(),
-                                partition.committedOffset(),
-                                partition.committedLeaderEpoch(),
-                                metadata));
+                                        name,
+                                        image == null ? null : image.id(),
+                                        partition.partitionIndex(),
+                                        partition.committedOffset(),
+                                        partition.committedLeaderEpoch(),
+                                        metadata)
+                                .allowingNegative());
             }
         }
         var transaction = new TransactionIdentity(body.transactionalId(), body.producerId(), body.producerEpoch());

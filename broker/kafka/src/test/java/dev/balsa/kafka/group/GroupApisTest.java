@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
@@ -178,9 +179,9 @@ class GroupApisTest {
         assertEquals("EMPTY", balsa.groups().describe("static", false).state());
     }
 
-    /** kafkajs commits -2 or -1 when its offset is out of range, and then expects to find none. */
+    /** kafkajs rewinds a group by committing -2 and reading it back. */
     @Test
-    void aNegativeOffsetRemovesTheCommittedOne() throws Exception {
+    void aNegativeOffsetReadsBackOnlyToKafkaClients() throws Exception {
         var second = new TopicPartition(TOPIC, 1);
         admin.alterConsumerGroupOffsets(
                         "reset", Map.of(FIRST, new OffsetAndMetadata(5), second, new OffsetAndMetadata(6)))
@@ -201,13 +202,21 @@ class GroupApisTest {
                                 .partitions()
                                 .getFirst()
                                 .errorCode());
+                var fetch = new OffsetFetchRequestData().setGroupId(group).setTopics(null);
+                assertEquals(
+                        -2,
+                        client.call(fetch, 5, OffsetFetchResponseData.class)
+                                .topics()
+                                .getFirst()
+                                .partitions()
+                                .getFirst()
+                                .committedOffset());
             }
         }
+        assertEquals(List.of(6L), List.copyOf(balsa.groups().committed("reset").values()));
         assertEquals(
-                Map.of(second, new OffsetAndMetadata(6)),
-                admin.listConsumerGroupOffsets("reset")
-                        .partitionsToOffsetAndMetadata()
-                        .get());
+                OptionalLong.empty(),
+                balsa.groups().lag("reset", List.of()).partitions().getFirst().committedOffset());
     }
 
     /** Each version also goes through an error response, whose encoding differs between versions. */

@@ -8,6 +8,7 @@ import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.state.Bytes;
+import dev.balsa.broker.coordinator.group.state.ConsumerEncoding;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
@@ -29,11 +30,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * and administration with the others; see {@link GroupApi}, also for the common parameters and errors.
  *
  * <p>A join or sync may wait for other members for as long as the rebalance timeout. The member's session is renewed
- * meanwhile, unless the request is cancelled.
+ * meanwhile, unless the request is cancelled. In a group with server-side assignment, neither waits.
  */
 public final class ClassicGroupApi {
-    /** Version 0 of a consumer's assignment, without partitions or user data. */
-    private static final Bytes NO_PARTITIONS = Bytes.copyOf(new byte[] {0, 0, 0, 0, 0, 0, -1, -1, -1, -1});
+    private static final Bytes NO_PARTITIONS = ConsumerEncoding.assignment(0, Map.of());
 
     private final Set<String> withheld = ConcurrentHashMap.newKeySet();
     private final GroupRouter router;

@@ -2,6 +2,7 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -13,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class GroupFaultApi {
     private static final int REQUEST_BYTES = 256;
-    private static final String COOPERATIVE_ASSIGNOR = "cooperative-sticky";
 
     /** Rejects a request unless fault injection is on and its principal may use it. */
     public interface Guard {
@@ -41,7 +41,9 @@ public final class GroupFaultApi {
                 var group = GroupRouter.existing(snapshot.state(), name);
                 boolean hasPartitions = group.members().values().stream()
                         .anyMatch(member -> !member.assigned().isEmpty());
-                if (hasPartitions && group.classic() != null && group.assignor().equals(COOPERATIVE_ASSIGNOR)) {
+                if (hasPartitions
+                        && group.classic() != null
+                        && group.assignor().equals(ClassicGroup.COOPERATIVE_ASSIGNOR)) {
                     classicGroups.withholdNextAssignment(name);
                 }
                 return coordinator.submit(new GroupRequest.RevokeAll(name), REQUEST_BYTES, 0, deadlineNanos);

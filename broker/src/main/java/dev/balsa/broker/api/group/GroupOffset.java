@@ -62,7 +62,11 @@ public record GroupOffset(
         return new PartitionKey(Objects.requireNonNull(topicId), partition.partition());
     }
 
+    boolean hasPosition() {
+        return committed != null && committed.isPosition();
+    }
+
     long offsetOrZero() {
-        return committed == null ? 0 : committed.offset();
+        return committed == null ? 0 : Math.max(0, committed.offset());
     }
 }

@@ -126,7 +126,7 @@ public final class OffsetApi {
             String topic = topicName(offset);
             effects.add(errors.get(effects.size())
                     .map(failure -> call.failed(topic, offset.partition(), failure))
-                    .orElseGet(() -> call.effect(topic, offset.partition(), -1, offset.offset(), 0)));
+                    .orElseGet(() -> call.effect(topic, offset.partition(), -1, Math.max(0, offset.offset()), 0)));
         }
         return effects;
     }
@@ -488,7 +488,7 @@ public final class OffsetApi {
         if (owner != null) {
             lag.setMemberId(owner.id()).setClientId(owner.profile().clientId());
         }
-        if (offset.committed() != null) {
+        if (offset.hasPosition()) {
             lag.setCommittedOffset(offset.offsetOrZero());
         }
         position.match(

@@ -73,7 +73,7 @@ final class OffsetReset {
 
     ResetOffset apply(GroupOffset before, Result<PartitionPositions.Position> position) {
         ResetOffset.Builder change = ResetOffset.newBuilder().setTarget(CommonMessages.target(before.partition()));
-        if (before.committed() != null) {
+        if (before.hasPosition()) {
             change.setOldOffset(before.offsetOrZero());
         }
         position.match(log -> setNewOffset(change, log), CommonMessages.into(change::setError));

@@ -216,7 +216,9 @@ public final class GroupMetrics implements MetricSource {
     static void forEachOffset(Group group, MetadataImage image, ObjLongConsumer<PartitionId> visitor) {
         group.offsets().forEach((key, committed) -> {
             TopicImage topic = image.topic(key.topicId());
-            if (topic != null && key.partition() < topic.partitions().size()) {
+            if (committed.isPosition()
+                    && topic != null
+                    && key.partition() < topic.partitions().size()) {
                 visitor.accept(
                         new PartitionId(topic.name(), key.partition()),
                         committed

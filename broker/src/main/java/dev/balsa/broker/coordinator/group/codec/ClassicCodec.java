@@ -9,6 +9,8 @@ import dev.balsa.proto.internal.v1.GroupClassicMemberStored;
 import dev.balsa.proto.internal.v1.GroupGenerationAssigned;
 import dev.balsa.proto.internal.v1.GroupJoinPhaseStarted;
 import dev.balsa.proto.internal.v1.GroupLogRecord;
+import dev.balsa.proto.internal.v1.GroupMixedMemberJoined;
+import dev.balsa.proto.internal.v1.GroupMixedMemberSynced;
 import dev.balsa.proto.internal.v1.StoredClassicGroup;
 import dev.balsa.proto.internal.v1.StoredClassicMember;
 import dev.balsa.proto.internal.v1.StoredProtocol;
@@ -30,6 +32,19 @@ final class ClassicCodec {
                         .setProfile(GroupValueCodec.write(stored.profile()))
                         .addAllProtocols(write(stored.protocols()))
                         .setJoined(stored.hasJoined());
+            case GroupRecord.GroupUpgraded upgraded ->
+                message.getGroupUpgradedBuilder().setGeneration(upgraded.generation());
+            case GroupRecord.GroupDowngraded downgraded ->
+                message.getGroupDowngradedBuilder().setKnownEpoch(downgraded.knownEpoch());
+            case GroupRecord.MixedMemberJoined joined ->
+                message.getMixedMemberJoinedBuilder()
+                        .setMemberId(joined.memberId())
+                        .addAllProtocols(write(joined.protocols()))
+                        .setGeneration(joined.generation());
+            case GroupRecord.MixedMemberSynced synced ->
+                message.getMixedMemberSyncedBuilder()
+                        .setMemberId(synced.memberId())
+                        .setAssignment(write(synced.assignment()));
             case GroupRecord.JoinPhaseStarted _ ->
                 message.setJoinPhaseStarted(GroupJoinPhaseStarted.getDefaultInstance());
             case GroupRecord.GenerationStarted started ->
@@ -69,6 +84,15 @@ final class ClassicCodec {
         return new GroupRecord.GenerationAssigned(group, shares);
     }
 
+    static GroupRecord read(String group, GroupMixedMemberJoined message) {
+        return new GroupRecord.MixedMemberJoined(
+                group, message.getMemberId(), read(message.getProtocolsList()), message.getGeneration());
+    }
+
+    static GroupRecord read(String group, GroupMixedMemberSynced message) {
+        return new GroupRecord.MixedMemberSynced(group, message.getMemberId(), read(message.getAssignment()));
+    }
+
     static StoredClassicGroup write(ClassicGroup group) {
         return StoredClassicGroup.newBuilder()
                 .setProtocolType(group.protocolType())
@@ -101,11 +125,18 @@ final class ClassicCodec {
                 .addAllProtocols(write(member.protocols()))
                 .setJoined(member.hasJoined())
                 .setAssignment(write(member.assignment()))
+                .setGeneration(member.generation())
+                .setSyncedEpoch(member.syncedEpoch())
                 .build();
     }
 
     static ClassicMember read(StoredClassicMember message) {
-        return new ClassicMember(read(message.getProtocolsList()), message.getJoined(), read(message.getAssignment()));
+        return new ClassicMember(
+                read(message.getProtocolsList()),
+                message.getJoined(),
+                read(message.getAssignment()),
+                message.getGeneration(),
+                message.getSyncedEpoch());
     }
 
     private static List<StoredProtocol> write(List<ClassicMember.Protocol> protocols) {

@@ -105,12 +105,14 @@ final class GroupRecordCodec {
     }
 
     static GroupRecord decode(ByteBuffer bytes) throws GroupFormatException {
-        GroupLogRecord message;
         try {
-            message = GroupLogRecord.parseFrom(bytes);
+            return read(GroupLogRecord.parseFrom(bytes));
         } catch (InvalidProtocolBufferException e) {
             throw new GroupFormatException("cannot parse a group record: " + e.getMessage());
         }
+    }
+
+    private static GroupRecord read(GroupLogRecord message) throws GroupFormatException {
         String group = message.getGroup();
         return switch (message.getTypeCase()) {
             case MEMBER_STORED ->
@@ -171,6 +173,13 @@ final class GroupRecordCodec {
                         message.getGenerationStarted().getGeneration(),
                         message.getGenerationStarted().getLeaderId());
             case GENERATION_ASSIGNED -> ClassicCodec.read(group, message.getGenerationAssigned());
+            case GROUP_UPGRADED ->
+                new GroupRecord.GroupUpgraded(group, message.getGroupUpgraded().getGeneration());
+            case GROUP_DOWNGRADED ->
+                new GroupRecord.GroupDowngraded(
+                        group, message.getGroupDowngraded().getKnownEpoch());
+            case MIXED_MEMBER_JOINED -> ClassicCodec.read(group, message.getMixedMemberJoined());
+            case MIXED_MEMBER_SYNCED -> ClassicCodec.read(group, message.getMixedMemberSynced());
             case TYPE_NOT_SET ->
                 throw new GroupFormatException("the group log contains an unknown record type; run a newer version");
         };

@@ -15,20 +15,19 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.GenerationAssigned;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
-import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the requests of Kafka's classic group protocol. A decision that names a reason to rebalance leaves the change
- * of phase to {@link ClassicRebalancer}, at the end of the round.
+ * of phase to {@link ClassicRebalancer}, at the end of the round. In a group with server-side assignment, {@link
+ * MixedDecider} takes over once the sender is validated.
  */
 final class ClassicDecider {
     private final GroupSettings settings;
@@ -42,8 +41,9 @@ final class ClassicDecider {
     Decision join(GroupsState state, ClassicJoin join, long nowMs) throws FailureException {
         validator.check(join);
         Group group = state.groupOrNew(join.group(), nowMs);
-        if (group.classic() == null && !group.members().isEmpty()) {
-            throw GroupErrors.otherGroupType(group);
+        boolean isMixed = group.classic() == null && !group.members().isEmpty();
+        if (isMixed) {
+            validator.checkMixed(group, join);
         }
         MemberProfile profile = join.profile();
         Member previous;
@@ -53,15 +53,19 @@ final class ClassicDecider {
             previous = group.instance(profile.instanceId());
         }
         ClassicValidator.checkCompatible(group, previous, join);
-        if (previous != null) {
-            return previous.id().equals(profile.id()) ? rejoin(group, previous, join) : replace(group, previous, join);
-        }
-        if (group.members().size() >= settings.maxMembers()) {
+        if (previous == null && group.members().size() >= settings.maxMembers()) {
             throw GroupErrors.full(group);
         }
-        return join.origin() == IdOrigin.OFFERED
-                ? Decision.NO_OP
-                : Decision.of(store(join, profile, "", true), GroupEvent.of(Cause.MEMBER_JOINED, profile, ""));
+        if (previous == null && join.origin() == IdOrigin.OFFERED) {
+            return Decision.NO_OP;
+        }
+        if (isMixed) {
+            return MixedDecider.join(group, previous, join);
+        }
+        if (previous == null) {
+            return Decision.of(store(join, profile, "", true), GroupEvent.of(Cause.MEMBER_JOINED, profile, ""));
+        }
+        return previous.id().equals(profile.id()) ? rejoin(group, previous, join) : replace(group, previous, join);
     }
 
     private static Decision rejoin(Group group, Member known, ClassicJoin join) {
@@ -116,8 +120,12 @@ final class ClassicDecider {
     static Decision sync(GroupsState state, ClassicSync sync, TopicCatalog catalog) throws FailureException {
         Group group =
                 requireGeneration(state.group(sync.group()), sync.memberId(), sync.instanceId(), sync.generation());
-        ClassicValidator.check(group, sync);
-        ClassicGroup classic = group.requireClassic();
+        Member member = Objects.requireNonNull(group.member(sync.memberId()));
+        ClassicValidator.check(group, member.requireClassic(), sync);
+        ClassicGroup classic = group.classic();
+        if (classic == null) {
+            return MixedDecider.sync(group, member, catalog);
+        }
         if (classic.phase() == Phase.PREPARING) {
             throw GroupErrors.rebalancing();
         }
@@ -131,53 +139,45 @@ final class ClassicDecider {
                         memberId,
                         new GenerationAssigned.Share(
                                 assignment.content(),
-                                classic.isConsumer() ? resolve(assignment.partitions(), catalog) : new TreeSet<>()));
+                                classic.isConsumer()
+                                        ? ClassicPartitions.resolve(assignment.partitions(), catalog)
+                                        : new TreeSet<>()));
             }
         });
+        ProtocolChange.withholdOwned(group, shares, catalog);
         return Decision.of(List.of(new GenerationAssigned(group.name(), shares)));
-    }
-
-    private static SortedSet<PartitionKey> resolve(Map<String, List<Integer>> partitions, TopicCatalog catalog) {
-        SortedSet<PartitionKey> keys = new TreeSet<>();
-        partitions.forEach((name, numbers) -> {
-            TopicCatalog.Topic topic = catalog.byName(name);
-            for (int number : numbers) {
-                if (topic != null && number >= 0 && number < topic.partitions()) {
-                    keys.add(new PartitionKey(topic.id(), number));
-                }
-            }
-        });
-        return keys;
     }
 
     static Decision heartbeat(GroupsState state, GroupRequest.ClassicHeartbeat beat) throws FailureException {
         Group group =
                 requireGeneration(state.group(beat.group()), beat.memberId(), beat.instanceId(), beat.generation());
-        if (group.requireClassic().phase() == Phase.PREPARING) {
+        if (group.classic() == null
+                ? MixedDecider.mustJoin(Objects.requireNonNull(group.member(beat.memberId())))
+                : group.classic().phase() == Phase.PREPARING) {
             throw GroupErrors.rebalancing();
         }
         return Decision.NO_OP;
     }
 
-    /** Returns the classic group after checking that the sender is a member of its current generation. */
+    /** Returns the group after checking that the sender is a classic member and names its current generation. */
     static Group requireGeneration(@Nullable Group group, String memberId, String instanceId, long generation)
             throws FailureException {
-        if (group == null || group.classic() == null) {
+        if (group == null) {
             throw GroupErrors.unknownMember(null, memberId);
         }
-        requireMember(group, memberId, instanceId);
-        long current = group.requireClassic().generation();
+        long current =
+                requireMember(group, memberId, instanceId).requireClassic().generation();
         if (generation != current) {
             throw new FailureException(
                     ErrorReason.ILLEGAL_GENERATION,
-                    "the group is in generation " + current + ", not " + generation
+                    "the member is in generation " + current + ", not " + generation
                             + "; drop all partitions and join again");
         }
         return group;
     }
 
     private static Member requireMember(Group group, String memberId, String instanceId) throws FailureException {
-        Member member = group.member(memberId);
+        Member member = group.classicMember(memberId);
         if (member != null
                 && (instanceId.isEmpty() || instanceId.equals(member.profile().instanceId()))) {
             return member;

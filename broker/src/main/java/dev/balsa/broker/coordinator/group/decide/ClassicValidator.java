@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.config.MigrationPolicy;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
@@ -48,6 +50,20 @@ final class ClassicValidator {
         }
     }
 
+    /** Checks that the coordinator can assign partitions to the sender. */
+    void checkMixed(Group group, GroupRequest.ClassicJoin join) throws FailureException {
+        if (settings.migrationPolicy() == MigrationPolicy.DISABLED) {
+            throw inconsistent("group " + TopicName.quoted(group.name())
+                    + " has server-side assignment, and group.consumer.migration.policy is disabled;"
+                    + " set group.protocol=consumer, or stop all its members first");
+        }
+        if (!join.protocolType().equals(ClassicGroup.CONSUMER)
+                || ClassicPartitions.metadata(join.protocols()).isEmpty()) {
+            throw inconsistent("group " + TopicName.quoted(group.name())
+                    + " has server-side assignment, which serves only consumers; use another group");
+        }
+    }
+
     /**
      * Checks that the group still has a protocol in common after the join.
      *
@@ -57,14 +73,14 @@ final class ClassicValidator {
             throws FailureException {
         List<List<ClassicMember.Protocol>> offers = new ArrayList<>();
         for (Member member : group.members().values()) {
-            if (previous == null || !member.id().equals(previous.id())) {
+            if (member.classic() != null && (previous == null || !member.id().equals(previous.id()))) {
                 offers.add(member.requireClassic().protocols());
             }
         }
         if (offers.isEmpty()) {
             return;
         }
-        if (!group.protocolType().equals(join.protocolType())) {
+        if (group.classic() != null && !group.protocolType().equals(join.protocolType())) {
             throw inconsistent("the members of the group have the protocol type "
                     + TopicName.quoted(group.protocolType()) + "; use another group");
         }
@@ -75,11 +91,17 @@ final class ClassicValidator {
         }
     }
 
-    static void check(Group group, GroupRequest.ClassicSync sync) throws FailureException {
-        if ((!sync.protocolType().isEmpty() && !sync.protocolType().equals(group.protocolType()))
-                || (!sync.protocol().isEmpty() && !sync.protocol().equals(group.assignor()))) {
-            throw inconsistent("the group has selected the protocol " + TopicName.quoted(group.assignor()) + " of type "
-                    + TopicName.quoted(group.protocolType()) + "; use those of the join response");
+    static void check(Group group, ClassicMember member, GroupRequest.ClassicSync sync) throws FailureException {
+        ClassicGroup classic = group.classic();
+        String type = classic == null ? ClassicGroup.CONSUMER : classic.protocolType();
+        // The group may have changed its type since it responded to the join.
+        List<String> protocols = classic != null && classic.generation() == member.generation()
+                ? List.of(group.assignor())
+                : member.protocols().stream().map(ClassicMember.Protocol::name).toList();
+        if ((!sync.protocolType().isEmpty() && !sync.protocolType().equals(type))
+                || (!sync.protocol().isEmpty() && !protocols.contains(sync.protocol()))) {
+            throw inconsistent("the group has selected the protocol " + TopicName.quoted(protocols.getFirst())
+                    + " of type " + TopicName.quoted(type) + "; use those of the join response");
         }
         checkSize(
                 "the assignments of a group",

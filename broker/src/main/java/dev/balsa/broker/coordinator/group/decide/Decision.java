@@ -32,6 +32,13 @@ public record Decision(
         return new Decision(records, rebalance, List.of());
     }
 
+    /** Returns this decision with other records before its own. */
+    Decision after(List<GroupRecord> earlier) {
+        List<GroupRecord> all = new ArrayList<>(earlier);
+        all.addAll(records);
+        return new Decision(all, rebalance, partFailures);
+    }
+
     static Decision ofParts(List<GroupRecord> records, List<@Nullable Failure> partFailures) {
         return new Decision(records, null, partFailures);
     }

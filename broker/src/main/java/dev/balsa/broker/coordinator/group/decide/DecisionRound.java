@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.config.MigrationPolicy;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
@@ -34,6 +35,7 @@ public final class DecisionRound {
     private final MemberDecider members;
     private final ClassicDecider classic;
     private final OffsetDecider offsets;
+    private final MigrationPolicy migrationPolicy;
     private final GroupsQuota quota;
     private final TopicCatalog catalog;
     private final long nowMs;
@@ -55,6 +57,7 @@ public final class DecisionRound {
         this.members = new MemberDecider(settings);
         this.classic = new ClassicDecider(settings);
         this.offsets = new OffsetDecider(settings);
+        this.migrationPolicy = settings.migrationPolicy();
         this.initial = state;
         this.state = state;
         this.quota = quota;
@@ -168,12 +171,17 @@ public final class DecisionRound {
     /** Runs the pending rebalances. No request may be added afterwards. */
     public void finish() {
         for (Map.Entry<String, List<GroupEvent>> entry : reasons.entrySet()) {
+            Group before = initial.group(entry.getKey());
+            append(ProtocolChange.downgrade(before, state.group(entry.getKey()), migrationPolicy));
             Group group = state.group(entry.getKey());
             if (group != null && group.classic() != null) {
                 append(ClassicRebalancer.advance(group, entry.getValue(), catalog, nowMs));
             } else if (group != null && !entry.getValue().isEmpty()) {
-                Group before = initial.group(entry.getKey());
-                if (before != null && !before.isShare() && !group.isShare()) {
+                // The members of a classic group may subscribe to more topics than its last assignment has.
+                if (before != null
+                        && (before.classic() == null || before.members().isEmpty())
+                        && !before.isShare()
+                        && !group.isShare()) {
                     append(NewPartitions.startOffsets(before, group, state.pending(), catalog));
                 }
                 append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));

@@ -22,7 +22,7 @@ public final class GroupErrors {
      */
     static Member requireMember(@Nullable Group group, String memberId, String instanceId, long memberEpoch)
             throws FailureException {
-        Member member = group == null || group.classic() != null ? null : group.member(memberId);
+        Member member = group == null || group.classicMember(memberId) != null ? null : group.member(memberId);
         if (member == null) {
             // Only recently replaced member ids are kept, but the current holder of an instance id is always known.
             throw group != null && group.instance(instanceId) != null
@@ -62,14 +62,6 @@ public final class GroupErrors {
         return new FailureException(
                 ErrorReason.GROUP_FULL,
                 "the group has " + group.members().size() + " members, the limit set by group.max.size");
-    }
-
-    static FailureException otherGroupType(Group group) {
-        return new FailureException(
-                ErrorReason.INCONSISTENT_GROUP_PROTOCOL,
-                "the members of group " + TopicName.quoted(group.name()) + " use "
-                        + (group.classic() == null ? "server-side assignment" : "Kafka's classic protocol")
-                        + "; stop them all before changing the protocol, or use another group");
     }
 
     public static FailureException notShareGroup(String group) {

@@ -193,7 +193,8 @@ public sealed interface GroupRequest {
     /**
      * Removes a member that timed out.
      *
-     * @param overdue for {@code REBALANCE_TIMEOUT}: the partitions not revoked in time, with their assignment epochs
+     * @param overdue for {@code REBALANCE_TIMEOUT}: the partitions not revoked in time, with their assignment epochs;
+     *     empty for a classic member that did not join or sync in time
      */
     record Expire(
             String group, String memberId, GroupEvent.Cause cause, SortedMap<PartitionKey, Long> overdue, String detail)
@@ -221,7 +222,6 @@ public sealed interface GroupRequest {
         /**
          * @param topicId null to resolve the topic by name
          * @param expected the committed offset that this one must replace, or {@link #NONE}; empty for any
-         * @param isRemoval whether the committed offset is removed instead of replaced; not within a transaction
          */
         public record Offset(
                 String topic,
@@ -231,7 +231,16 @@ public sealed interface GroupRequest {
                 int leaderEpoch,
                 String metadata,
                 OptionalLong expected,
-                boolean isRemoval) {
+                Action action) {
+            public enum Action {
+                /** Rejects a negative offset. */
+                STORE,
+                /** Also stores a negative offset, as Kafka does. */
+                STORE_ANY,
+                /** Removes the committed offset; not within a transaction. */
+                REMOVE
+            }
+
             /** Expects that the group has no offset for the partition. */
             public static final long NONE = -1;
 
@@ -253,12 +262,23 @@ public sealed interface GroupRequest {
                     int leaderEpoch,
                     String metadata,
                     OptionalLong expected) {
-                this(topic, topicId, partition, offset, leaderEpoch, metadata, expected, false);
+                this(topic, topicId, partition, offset, leaderEpoch, metadata, expected, Action.STORE);
+            }
+
+            public Offset allowingNegative() {
+                return new Offset(topic, topicId, partition, offset, leaderEpoch, metadata, expected, Action.STORE_ANY);
             }
 
             public static Offset removal(String topic, @Nullable UUID topicId, int partition) {
                 return new Offset(
-                        topic, topicId, partition, 0, CommittedOffset.NO_EPOCH, "", OptionalLong.empty(), true);
+                        topic,
+                        topicId,
+                        partition,
+                        0,
+                        CommittedOffset.NO_EPOCH,
+                        "",
+                        OptionalLong.empty(),
+                        Action.REMOVE);
             }
 
             public TopicCatalog.@Nullable Topic findTopic(TopicCatalog catalog) {
@@ -301,7 +321,7 @@ public sealed interface GroupRequest {
          */
         public record Replacement(Commit.Offset offset, OptionalLong expectedOffset, long expectedCommittedAtMs) {
             boolean expects(@Nullable CommittedOffset present) {
-                return present == null
+                return (present == null || !present.isPosition())
                         ? expectedOffset.isEmpty()
                         : expectedOffset.equals(OptionalLong.of(present.offset()))
                                 && expectedCommittedAtMs == present.committedAtMs();

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.config.MigrationPolicy;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -21,6 +22,7 @@ public record GroupSettings(
         int defaultRebalanceTimeoutMs,
         long offsetRetentionMs,
         int maxMembers,
+        MigrationPolicy migrationPolicy,
         long maxStateBytes,
         long maxStoredBytes,
         long cacheBytes,
@@ -47,6 +49,7 @@ public record GroupSettings(
             /* defaultRebalanceTimeoutMs= */ 300_000,
             /* offsetRetentionMs= */ 7L * 24 * 60 * 60 * 1_000,
             /* maxMembers= */ 2_000,
+            MigrationPolicy.BIDIRECTIONAL,
             /* maxStateBytes= */ 16L << 20,
             /* maxStoredBytes= */ 256L << 20,
             /* cacheBytes= */ 2L << 20,

@@ -203,6 +203,8 @@ public final class GroupsQuota {
                 bytes += growth(group, replaced.replacedId(), replaced.profile());
             } else if (record instanceof GroupRecord.ClassicMemberStored stored) {
                 bytes += growth(group, stored);
+            } else if (record instanceof GroupRecord.MixedMemberJoined joined) {
+                bytes += growth(group, joined.memberId(), joined.protocols());
             } else if (record instanceof GroupRecord.GenerationAssigned assigned && group != null) {
                 bytes += growth(group, assigned);
             }
@@ -226,10 +228,14 @@ public final class GroupsQuota {
 
     private static long growth(@Nullable Group group, GroupRecord.ClassicMemberStored stored) {
         String id = stored.replacedId().isEmpty() ? stored.profile().id() : stored.replacedId();
-        Member before = group == null ? null : group.member(id);
+        return growth(group, id, stored.profile()) + growth(group, id, stored.protocols());
+    }
+
+    private static long growth(@Nullable Group group, String memberId, List<ClassicMember.Protocol> protocols) {
+        Member before = group == null ? null : group.classicMember(memberId);
         long beforeBytes =
                 before == null ? 0 : sizeBytes(before.requireClassic().protocols());
-        return growth(group, id, stored.profile()) + Math.max(0, sizeBytes(stored.protocols()) - beforeBytes);
+        return Math.max(0, sizeBytes(protocols) - beforeBytes);
     }
 
     private static long growth(Group group, GroupRecord.GenerationAssigned assigned) {

@@ -45,7 +45,7 @@ final class MemberDecider {
             throws FailureException {
         validator.check(heartbeat);
         if (heartbeat.memberEpoch() == 0) {
-            return join(state.groupOrNew(heartbeat.group(), nowMs), heartbeat, catalog);
+            return upgradeAndJoin(state, heartbeat, catalog, nowMs);
         }
         Group group = state.group(heartbeat.group());
         if (heartbeat.isIncremental()) {
@@ -78,13 +78,25 @@ final class MemberDecider {
         }
     }
 
+    private Decision upgradeAndJoin(
+            GroupsState state, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog, long nowMs)
+            throws FailureException {
+        Group group = state.groupOrNew(heartbeat.group(), nowMs);
+        if (group.classic() == null || group.members().isEmpty()) {
+            return join(group, heartbeat, catalog);
+        }
+        List<GroupRecord> upgrade = ProtocolChange.upgrade(group, settings.migrationPolicy(), catalog);
+        return join(state.apply(upgrade, nowMs).groupOrNew(group.name(), nowMs), heartbeat, catalog)
+                .after(upgrade);
+    }
+
     private Decision join(Group group, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog) throws FailureException {
         Subscription subscription = heartbeat.subscription();
         if (subscription == null) {
             throw GroupErrors.invalid("cannot join without a subscription; specify topics or a pattern");
         }
-        if (group.classic() != null && !group.members().isEmpty()) {
-            throw GroupErrors.otherGroupType(group);
+        if (group.classicMember(heartbeat.memberId()) != null) {
+            throw GroupErrors.invalid("the member id belongs to a member of the classic protocol; use a random UUID");
         }
         if (!heartbeat.isIncremental() && group.successorOf(heartbeat.memberId()) != null) {
             throw GroupErrors.fencedInstance();
@@ -98,7 +110,8 @@ final class MemberDecider {
                 Math.max(group.epoch(), RECOVERY_EPOCH_GAP * catalog.version().fencedDirectories()) + 1;
         Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
-            if (heartbeat.isIncremental() && !before.away()) {
+            // A static classic member stops without leaving.
+            if (heartbeat.isIncremental() && !before.away() && before.classic() == null) {
                 throw new FailureException(
                         ErrorReason.UNRELEASED_INSTANCE_ID,
                         "member " + TopicName.quoted(before.id())
@@ -161,7 +174,7 @@ final class MemberDecider {
         return Decision.of(records, decision.rebalance());
     }
 
-    private static Decision updateProfile(Group group, Member member, MemberProfile profile) {
+    static Decision updateProfile(Group group, Member member, MemberProfile profile) {
         MemberProfile before = member.profile();
         if (profile.equals(before)) {
             return Decision.NO_OP;
@@ -179,7 +192,7 @@ final class MemberDecider {
         Group group = state.group(leave.group());
         checkInstance(group, leave.memberId(), leave.instanceId());
         Member member = group == null ? null : group.member(leave.memberId());
-        if (group == null || member == null || group.classic() != null) {
+        if (group == null || member == null || member.classic() != null) {
             throw GroupErrors.unknownMember(group, leave.memberId());
         }
         if (leave.memberEpoch() != 0) {
@@ -243,11 +256,12 @@ final class MemberDecider {
         if (group == null || member == null) {
             return Decision.NO_OP;
         }
-        boolean isObsolete = expire.cause() == Cause.REBALANCE_TIMEOUT
-                && expire.overdue().entrySet().stream()
-                        .noneMatch(
-                                late -> late.getValue().equals(member.revoking().get(late.getKey())));
-        if (isObsolete) {
+        boolean isOverdue = member.classic() == null
+                ? expire.overdue().entrySet().stream()
+                        .anyMatch(
+                                late -> late.getValue().equals(member.revoking().get(late.getKey())))
+                : group.classic() == null && member.isOutOfSync();
+        if (expire.cause() == Cause.REBALANCE_TIMEOUT && !isOverdue) {
             // The overdue partitions have since been released; later revocations have their own timeouts.
             return Decision.NO_OP;
         }

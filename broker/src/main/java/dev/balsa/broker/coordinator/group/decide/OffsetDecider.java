@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.decide.GroupRequest.Commit.Offset.Action;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -44,7 +45,7 @@ final class OffsetDecider {
             try {
                 PartitionKey partition = resolve(offset, catalog);
                 checkOwner(member, commit, partition);
-                if (offset.isRemoval()) {
+                if (offset.action() == Action.REMOVE) {
                     removed.add(partition);
                 } else if (!isSuperseded(group, member, commit, partition)) {
                     checkExpected(
@@ -68,7 +69,7 @@ final class OffsetDecider {
         return Decision.ofParts(records, failures);
     }
 
-    /** Returns the member that must own the partitions; null without group membership, and in a classic group. */
+    /** Returns the member that must own the partitions; null without group membership, and for a classic member. */
     static @Nullable Member validate(GroupsState state, GroupRequest.Commit commit, boolean isTransactional)
             throws FailureException {
         GroupName.check(commit.group());
@@ -78,11 +79,13 @@ final class OffsetDecider {
             // Kafka producers older than KIP-447 name no member, and rely on their transactional id for fencing.
             return null;
         }
-        if (group == null || group.classic() == null || commit.memberId().isEmpty()) {
+        if (group == null
+                || commit.memberId().isEmpty()
+                || (group.classic() == null && group.classicMember(commit.memberId()) == null)) {
             return committer(group, commit);
         }
         ClassicDecider.requireGeneration(group, commit.memberId(), commit.instanceId(), commit.memberEpoch());
-        if (!isTransactional && group.requireClassic().phase() == ClassicGroup.Phase.COMPLETING) {
+        if (!isTransactional && group.classic() != null && group.classic().phase() == ClassicGroup.Phase.COMPLETING) {
             // The member has the new generation, but cannot know its partitions yet.
             throw GroupErrors.rebalancing();
         }
@@ -132,7 +135,7 @@ final class OffsetDecider {
         if (offset.partition() < 0 || offset.partition() >= topic.partitions()) {
             throw unknownPartition(topic, offset.partition()).toException();
         }
-        if (offset.offset() < 0) {
+        if (offset.offset() < 0 && offset.action() != Action.STORE_ANY) {
             throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
         }
         if (offset.metadata().getBytes(StandardCharsets.UTF_8).length > GroupSettings.MAX_METADATA_BYTES) {
@@ -182,7 +185,7 @@ final class OffsetDecider {
         if (isUnstable) {
             throw GroupErrors.unstable().toException();
         }
-        long actual = present == null ? GroupRequest.Commit.Offset.NONE : present.offset();
+        long actual = present == null || !present.isPosition() ? GroupRequest.Commit.Offset.NONE : present.offset();
         if (actual != expected) {
             throw new FailureException(
                     ErrorReason.OFFSET_MISMATCH,

@@ -55,8 +55,11 @@ final class Rebalancer {
     /** @param before the group as of its last assignment, or null if it is new */
     List<GroupRecord> rebalance(@Nullable Group before, List<GroupEvent> reasons, long nowMs) {
         SortedMap<UUID, Integer> covered = subscriptions.subscribedTopics(group);
-        Assignor assignor = Assignor.selectByVote(
-                members.stream().map(member -> member.profile().assignor()).toList());
+        Assignor assignor = group.hasOnlyClassicMembers()
+                ? Assignor.STICKY
+                : Assignor.selectByVote(members.stream()
+                        .map(member -> member.profile().assignor())
+                        .toList());
         List<SortedSet<PartitionKey>> targets = members.isEmpty()
                 ? List.of()
                 : group.isShare() ? ShareAssignor.assign(input(covered)) : assignor.assign(input(covered));

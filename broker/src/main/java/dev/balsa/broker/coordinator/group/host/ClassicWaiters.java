@@ -6,6 +6,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicJoin;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest.ClassicSync;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup.Phase;
+import dev.balsa.broker.coordinator.group.state.ClassicMember;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
@@ -57,14 +58,32 @@ final class ClassicWaiters {
         all.forEach(command -> command.fail(failure));
     }
 
+    /** Whether the state of a mixed group's member is the result of this request, and not of another join. */
+    private static boolean isCurrent(GroupRequest.Classic request, ClassicMember member) {
+        return switch (request) {
+            case ClassicJoin join -> join.protocols().equals(member.protocols());
+            case ClassicSync sync ->
+                sync.generation() == member.generation() && member.syncedEpoch() != ClassicMember.NOT_SYNCED;
+            case GroupRequest.ClassicHeartbeat _ -> true;
+        };
+    }
+
     private static boolean tryComplete(CoordinatorRequest command, GroupRequest.Classic request, GroupsState state) {
         Group group = state.group(request.group());
-        Member member = group == null || group.classic() == null ? null : group.member(request.memberId());
+        Member member = group == null ? null : group.classicMember(request.memberId());
         if (group == null || member == null) {
             command.fail(GroupErrors.unknownMember(group, request.memberId()).failure());
             return true;
         }
-        ClassicGroup classic = group.requireClassic();
+        ClassicGroup classic = group.classic();
+        if (classic == null) {
+            if (isCurrent(request, member.requireClassic())) {
+                command.complete(group);
+            } else {
+                command.fail(GroupErrors.rebalancing().failure());
+            }
+            return true;
+        }
         boolean isPreparing = classic.phase() == Phase.PREPARING;
         boolean isObsolete = request instanceof ClassicSync sync
                 ? isPreparing || sync.generation() != classic.generation()

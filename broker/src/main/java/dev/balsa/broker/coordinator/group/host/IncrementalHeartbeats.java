@@ -85,8 +85,8 @@ final class IncrementalHeartbeats {
 
     IncrementalHeartbeats(GroupsState state) {
         for (Group group : state.groups().resident()) {
-            if (group.classic() == null) {
-                for (Map.Entry<String, Member> member : group.members().entrySet()) {
+            for (Map.Entry<String, Member> member : group.members().entrySet()) {
+                if (member.getValue().classic() == null) {
                     Client client = new Client(member.getValue().epoch());
                     client.observe(member.getValue());
                     clients.put(new MemberKey(group.name(), member.getKey()), client);
@@ -98,14 +98,21 @@ final class IncrementalHeartbeats {
     /** @param state the state after applying the record */
     void onApplied(GroupRecord record, GroupsState state) {
         switch (record) {
-            case GroupRecord.MemberStored stored ->
-                add(stored.group(), stored.profile().id());
+            case GroupRecord.MemberStored stored -> {
+                Member member = MemberSessions.member(
+                        state, stored.group(), stored.profile().id());
+                if (member != null && member.classic() == null) {
+                    add(stored.group(), stored.profile().id());
+                }
+            }
             case GroupRecord.MemberReplaced replaced -> {
                 clients.remove(new MemberKey(replaced.group(), replaced.replacedId()));
                 add(replaced.group(), replaced.profile().id());
             }
             case GroupRecord.MemberRemoved removed ->
                 clients.remove(new MemberKey(removed.group(), removed.memberId()));
+            case GroupRecord.MixedMemberJoined joined ->
+                clients.remove(new MemberKey(joined.group(), joined.memberId()));
             case GroupRecord.PartitionsChanged changed -> {
                 Client client = clients.get(new MemberKey(changed.group(), changed.memberId()));
                 Member member = MemberSessions.member(state, changed.group(), changed.memberId());

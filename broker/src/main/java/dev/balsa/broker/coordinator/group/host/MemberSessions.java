@@ -8,9 +8,11 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +32,9 @@ final class MemberSessions {
     private final Map<MemberKey, Long> lastHeartbeatNanos = new LinkedHashMap<>();
     /** Each partition has its own timer, which later revocations do not reset. */
     private final Map<MemberKey, SortedMap<PartitionKey, Revocation>> revocations = new LinkedHashMap<>();
+
+    /** Since when each classic member of a mixed group owes its next join or sync. */
+    private final Map<MemberKey, Long> outOfSyncNanos = new HashMap<>();
 
     private long elapsedNanos;
     private long tickedNanos;
@@ -58,10 +63,12 @@ final class MemberSessions {
         }
     }
 
-    /** Renews the session of a member of a classic group, unless it has missed a generation. */
+    /** Renews the session of a classic member, unless it has missed a generation. */
     void onClassicRequest(MemberKey key, long generation, GroupsState state) {
         Member member = member(state, key.group(), key.memberId());
-        if (member != null && member.classic() != null && generation == member.epoch()) {
+        if (member != null
+                && member.classic() != null
+                && generation == member.classic().generation()) {
             renew(key);
         }
     }
@@ -112,6 +119,10 @@ final class MemberSessions {
                 lastHeartbeatNanos.put(
                         new MemberKey(stored.group(), stored.profile().id()), elapsedNanos);
             }
+            case GroupRecord.MixedMemberJoined joined ->
+                outOfSyncNanos.remove(new MemberKey(joined.group(), joined.memberId()));
+            case GroupRecord.MixedMemberSynced synced ->
+                outOfSyncNanos.remove(new MemberKey(synced.group(), synced.memberId()));
             case GroupRecord.Classic ignored -> {}
             case GroupRecord.MemberAway ignored -> {}
             case GroupRecord.AssignmentMade ignored -> {}
@@ -127,7 +138,7 @@ final class MemberSessions {
     }
 
     private void trackRevocations(MemberKey key, Member member) {
-        if (member.revoking().isEmpty()) {
+        if (member.revoking().isEmpty() || member.classic() != null) {
             revocations.remove(key);
             return;
         }
@@ -143,6 +154,7 @@ final class MemberSessions {
 
     private void remove(MemberKey key) {
         lastHeartbeatNanos.remove(key);
+        outOfSyncNanos.remove(key);
         revocations.remove(key);
     }
 
@@ -160,6 +172,15 @@ final class MemberSessions {
                         new TreeMap<>(),
                         "no heartbeat for " + heartbeatAgeMs + " ms, session.timeout.ms is "
                                 + member.profile().sessionTimeoutMs()));
+            } else if (member != null
+                    && member.classic() != null
+                    && trackOutOfSyncMs(key, member, state) >= member.profile().rebalanceTimeoutMs()) {
+                overdue.add(new GroupRequest.Expire(
+                        key.group(),
+                        key.memberId(),
+                        Cause.REBALANCE_TIMEOUT,
+                        new TreeMap<>(),
+                        "did not join or sync within " + member.profile().rebalanceTimeoutMs() + " ms"));
             }
         });
         revocations.forEach((key, pending) -> {
@@ -185,6 +206,16 @@ final class MemberSessions {
             }
         });
         return overdue;
+    }
+
+    /** Returns 0 in a classic group, whose members {@link ClassicPhases} times together. */
+    private long trackOutOfSyncMs(MemberKey key, Member member, GroupsState state) {
+        if (!member.isOutOfSync()
+                || Objects.requireNonNull(state.group(key.group())).classic() != null) {
+            outOfSyncNanos.remove(key);
+            return 0;
+        }
+        return TimeUnit.NANOSECONDS.toMillis(elapsedNanos - outOfSyncNanos.computeIfAbsent(key, _ -> elapsedNanos));
     }
 
     /** Returns the milliseconds since each member's last heartbeat, by member id. */

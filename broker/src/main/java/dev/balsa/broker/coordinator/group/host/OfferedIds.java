@@ -32,6 +32,8 @@ final class OfferedIds {
     void onApplied(GroupRecord record) {
         if (record instanceof GroupRecord.ClassicMemberStored stored) {
             offered.remove(new MemberKey(stored.group(), stored.profile().id()));
+        } else if (record instanceof GroupRecord.MixedMemberJoined joined) {
+            offered.remove(new MemberKey(joined.group(), joined.memberId()));
         }
     }
 }

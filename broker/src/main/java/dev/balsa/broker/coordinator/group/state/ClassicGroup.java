@@ -11,6 +11,9 @@ public record ClassicGroup(String protocolType, Phase phase, long generation, St
     /** The protocol type whose subscriptions and assignments have a known format. */
     public static final String CONSUMER = "consumer";
 
+    /** The assignor with which the consumers of every client library rebalance incrementally (KIP-429). */
+    public static final String COOPERATIVE_ASSIGNOR = "cooperative-sticky";
+
     public enum Phase {
         /** Waiting for all members to join again. */
         PREPARING,

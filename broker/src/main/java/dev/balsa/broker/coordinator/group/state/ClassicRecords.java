@@ -1,12 +1,13 @@
 package dev.balsa.broker.coordinator.group.state;
 
 import dev.balsa.broker.coordinator.group.state.ClassicGroup.Phase;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Applies the records of classic groups. */
+/** Applies the records of the classic protocol. */
 final class ClassicRecords {
     private ClassicRecords() {}
 
@@ -17,7 +18,54 @@ final class ClassicRecords {
                 group.withClassic(group.requireClassic().in(Phase.PREPARING));
             case GroupRecord.GenerationStarted started -> start(group, started);
             case GroupRecord.GenerationAssigned assigned -> assign(group, assigned, nowMs);
+            case GroupRecord.GroupUpgraded upgraded -> upgrade(group, upgraded.generation());
+            case GroupRecord.GroupDowngraded downgraded -> downgrade(group, downgraded.knownEpoch());
+            case GroupRecord.MixedMemberJoined joined -> join(group, joined);
+            case GroupRecord.MixedMemberSynced synced -> {
+                Member member = GroupsState.member(group, synced.memberId());
+                yield group.withMember(
+                        member.withClassic(member.requireClassic().synced(false, synced.assignment(), member.epoch())));
+            }
         };
+    }
+
+    private static Group join(Group group, GroupRecord.MixedMemberJoined joined) {
+        var classic =
+                new ClassicMember(joined.protocols(), true, Bytes.EMPTY, joined.generation(), ClassicMember.NOT_SYNCED);
+        return group.withEpoch(joined.generation())
+                .withMember(GroupsState.member(group, joined.memberId()).withClassic(classic));
+    }
+
+    private static Group upgrade(Group group, long generation) {
+        Group next = group.withEpoch(generation).withClassic(null);
+        boolean isStable = group.requireClassic().phase() == Phase.STABLE;
+        for (Member member : group.members().values()) {
+            ClassicMember classic = member.requireClassic();
+            if (isStable && !classic.hasJoined()) {
+                continue;
+            }
+            // A static member that was late for the join phase may still consume, so it is no longer away.
+            next = next.withMember(member.withProfile(member.profile())
+                    .withClassic(classic.unsynced(
+                            classic.hasJoined(), classic.hasJoined() ? generation : classic.generation())));
+        }
+        return next;
+    }
+
+    /** Each member keeps its generation, so that it can commit before it joins again. */
+    private static Group downgrade(Group group, long knownEpoch) {
+        long generation = group.epoch() + 1;
+        Group next = group.withEpoch(generation)
+                .withClassic(new ClassicGroup(ClassicGroup.CONSUMER, Phase.PREPARING, generation, ""));
+        for (Member member : group.members().values()) {
+            ClassicMember classic = member.requireClassic();
+            next = next.withMember(inGeneration(
+                    member,
+                    generation,
+                    member.owned(),
+                    classic.unsynced(classic.generation() > knownEpoch, classic.generation())));
+        }
+        return next;
     }
 
     private static Group store(Group group, GroupRecord.ClassicMemberStored stored) {
@@ -35,9 +83,15 @@ final class ClassicRecords {
         } else {
             member = previous.replacedBy(profile, classic.generation());
         }
-        Bytes assignment =
-                previous == null ? Bytes.EMPTY : previous.requireClassic().assignment();
-        member = member.withClassic(new ClassicMember(stored.protocols(), stored.hasJoined(), assignment));
+        ClassicMember before = previous == null
+                ? new ClassicMember(List.of(), false, Bytes.EMPTY, classic.generation(), ClassicMember.NOT_SYNCED)
+                : previous.requireClassic();
+        member = member.withClassic(new ClassicMember(
+                stored.protocols(),
+                stored.hasJoined(),
+                before.assignment(),
+                before.generation(),
+                before.syncedEpoch()));
         String leaderId = classic.leaderId().equals(previousId) ? profile.id() : classic.leaderId();
         return group.withMembers(group.members().minus(previousId).plus(member.id(), member))
                 .withClassic(new ClassicGroup(stored.protocolType(), classic.phase(), classic.generation(), leaderId));
@@ -51,12 +105,17 @@ final class ClassicRecords {
                         started.generation(),
                         started.leaderId()));
         for (Member member : group.members().values()) {
+            ClassicMember before = member.requireClassic();
             next = next.withMember(inGeneration(
                     member,
                     started.generation(),
                     member.assigned().keySet(),
-                    false,
-                    member.requireClassic().assignment()));
+                    new ClassicMember(
+                            before.protocols(),
+                            false,
+                            before.assignment(),
+                            started.generation(),
+                            before.syncedEpoch())));
         }
         return next;
     }
@@ -77,18 +136,18 @@ final class ClassicRecords {
                     member,
                     classic.generation(),
                     share.partitions(),
-                    member.requireClassic().hasJoined(),
-                    share.assignment()));
+                    member.requireClassic()
+                            .synced(member.requireClassic().hasJoined(), share.assignment(), classic.generation())));
         }
         return next.withOutcome(partitions, moved).completedAt(nowMs);
     }
 
     private static Member inGeneration(
-            Member member, long generation, Set<PartitionKey> partitions, boolean hasJoined, Bytes assignment) {
+            Member member, long generation, Set<PartitionKey> partitions, ClassicMember classic) {
         SortedMap<PartitionKey, Long> assigned = new TreeMap<>();
         partitions.forEach(partition -> assigned.put(partition, generation));
         return member.withProfile(member.profile())
                 .withPartitions(generation, assigned, new TreeMap<>(), new TreeSet<>())
-                .withClassic(new ClassicMember(member.requireClassic().protocols(), hasJoined, assignment));
+                .withClassic(classic);
     }
 }

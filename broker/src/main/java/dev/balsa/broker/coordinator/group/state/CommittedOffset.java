@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A group's committed position in one partition.
  *
- * @param offset the next offset to consume
+ * @param offset the next offset to consume, unless it is negative
  * @param leaderEpoch the epoch of the last consumed record, or {@link #NO_EPOCH}
  * @param committedAtMs the log entry's timestamp
  * @param writerEpoch the committing member's join epoch, or 0 for a non-member
@@ -27,6 +27,14 @@ public record CommittedOffset(
     public CommittedOffset(
             long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
         this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, 0);
+    }
+
+    /**
+     * Whether a consumer can resume here. Kafka clients may commit a negative offset, such as -2 to rewind.
+     * The Kafka listener returns it unchanged, and everywhere else it counts as no offset.
+     */
+    public boolean isPosition() {
+        return offset >= 0;
     }
 
     /** Returns this offset as committed after the given recoveries of its partition. */

@@ -20,7 +20,7 @@ import org.pcollections.TreePMap;
  * @param members by member id
  * @param history rebalances, newest first, at most {@link #MAX_HISTORY}
  * @param emptySinceMs when the last member left, or the creation time if there never was one
- * @param classic null unless the current or last members use the classic protocol
+ * @param classic null unless a member computes the assignment, or did so last
  * @param metadataChars the total length of the offsets' metadata
  */
 public record Group(
@@ -55,6 +55,17 @@ public record Group(
         return members.get(id);
     }
 
+    /** Returns null unless the member exists and uses the classic protocol. */
+    public @Nullable Member classicMember(String id) {
+        Member member = members.get(id);
+        return member == null || member.classic() == null ? null : member;
+    }
+
+    /** Whether the group has members, and all of them use the classic protocol. */
+    public boolean hasOnlyClassicMembers() {
+        return !members.isEmpty() && find(member -> member.classic() == null) == null;
+    }
+
     /** The member with this instance id, null if there is none. */
     public @Nullable Member instance(String instanceId) {
         return instanceId.isEmpty()
@@ -87,7 +98,7 @@ public record Group(
     /** Whether every member has reached its target assignment. */
     public boolean isReconciled() {
         return classic == null
-                ? find(member -> !member.isReconciled()) == null
+                ? find(member -> !member.isReconciled() || member.isOutOfSync()) == null
                 : classic.phase() == ClassicGroup.Phase.STABLE;
     }
 

@@ -104,7 +104,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** A record of a group that uses the classic protocol. */
+    /** A record that concerns members of the classic protocol. */
     sealed interface Classic extends GroupRecord {}
 
     /**
@@ -124,6 +124,27 @@ public sealed interface GroupRecord {
             protocols = List.copyOf(protocols);
         }
     }
+
+    /** Changes a classic group to server-side assignment. The members that have joined start this generation. */
+    record GroupUpgraded(String group, long generation) implements Classic {}
+
+    /**
+     * Changes a group whose members all use the classic protocol to a classic group in its join phase.
+     *
+     * @param knownEpoch members of later generations still await the response to their join, and count as joined
+     */
+    record GroupDowngraded(String group, long knownEpoch) implements Classic {}
+
+    /** Starts a generation for one stored member of a mixed group, which from now on is a classic member. */
+    record MixedMemberJoined(String group, String memberId, List<ClassicMember.Protocol> protocols, long generation)
+            implements Classic {
+        public MixedMemberJoined {
+            protocols = List.copyOf(protocols);
+        }
+    }
+
+    /** Fixes what a classic member of a mixed group receives in its generation: the partitions of its current epoch. */
+    record MixedMemberSynced(String group, String memberId, Bytes assignment) implements Classic {}
 
     /** Asks all members to join again. */
     record JoinPhaseStarted(String group) implements Classic {}

@@ -137,7 +137,7 @@ public record GroupsState(
         return group;
     }
 
-    private static Member member(Group group, String id) {
+    static Member member(Group group, String id) {
         Member member = group.member(id);
         if (member == null) {
             throw new IllegalStateException("a group record refers to an unknown member");

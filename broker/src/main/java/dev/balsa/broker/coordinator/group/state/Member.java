@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param revoking partitions it must release, for which it may still commit
  * @param awaited partitions it receives once their owners release them
  * @param released partitions released in the current epoch, which delayed heartbeats may still list
- * @param classic null unless the group is a classic one; the invariant is then up to the group's leader
+ * @param classic null unless it uses the classic protocol. In a classic group, the invariant is up to the leader, and
+ *     a group that changes its protocol revokes what that leader has assigned twice.
  */
 public record Member(
         MemberProfile profile,
@@ -77,6 +78,13 @@ public record Member(
         return ownedSince(partition) != null || released.contains(partition);
     }
 
+    /** Returns the partitions that the member may be consuming: the assigned ones, and those it is revoking. */
+    public SortedSet<PartitionKey> owned() {
+        SortedSet<PartitionKey> owned = new TreeSet<>(assigned.keySet());
+        owned.addAll(revoking.keySet());
+        return owned;
+    }
+
     /** Returns the target assignment: the assigned and awaited partitions. */
     public SortedSet<PartitionKey> target() {
         SortedSet<PartitionKey> target = new TreeSet<>(assigned.keySet());
@@ -84,7 +92,12 @@ public record Member(
         return target;
     }
 
-    /** @throws IllegalStateException if this is not a member of a classic group */
+    /** Whether this classic member of a mixed group has to join or sync before it has exactly its partitions. */
+    public boolean isOutOfSync() {
+        return classic != null && (classic.syncedEpoch() != epoch || !revoking.isEmpty());
+    }
+
+    /** @throws IllegalStateException if the member does not use the classic protocol */
     public ClassicMember requireClassic() {
         if (classic == null) {
             throw new IllegalStateException("the member does not use the classic protocol");
@@ -146,6 +159,6 @@ public record Member(
                 new TreeMap<>(),
                 awaited,
                 new TreeSet<>(),
-                classic);
+                null);
     }
 }

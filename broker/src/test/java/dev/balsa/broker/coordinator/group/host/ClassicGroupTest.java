@@ -193,7 +193,7 @@ class ClassicGroupTest {
     }
 
     @Test
-    void onlyAnEmptyGroupChangesItsTypeAndItKeepsItsOffsets() {
+    void aGroupWithOpaqueAssignmentsChangesItsTypeOnlyWhileEmpty() {
         stable("a");
         commit("a", 1);
         assertEquals("INCONSISTENT_GROUP_PROTOCOL", reason(send(CoordinatorFixture.heartbeat("n", 0, null))));
