@@ -5,8 +5,9 @@ package dev.balsa.chaos.simulated;
  * simulation.
  */
 final class InlineExecutor extends ThreadlessExecutor {
+    /** The lock keeps a task from pausing: the next one would overtake it, which the real thread does not allow. */
     @Override
-    public void execute(Runnable task) {
+    public synchronized void execute(Runnable task) {
         task.run();
     }
 }
