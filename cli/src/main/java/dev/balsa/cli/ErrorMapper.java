@@ -100,6 +100,8 @@ public final class ErrorMapper {
             case TOPIC_EXISTS,
                     BACKUP_IN_PROGRESS,
                     CLUSTER_NOT_EMPTY,
+                    MIRROR_READ_ONLY,
+                    NOT_A_MIRROR,
                     TOO_FEW_BROKERS,
                     QUORUM_AT_RISK,
                     WRONG_CLUSTER,
@@ -163,6 +165,7 @@ public final class ErrorMapper {
             case OBJECT_CORRUPT ->
                 "put the object back from a copy of the store, or use a backup that passes balsa backup verify;"
                         + " balsa backup restore --partial restores what survives";
+            case MIRROR_READ_ONLY, NOT_A_MIRROR -> "balsa mirror status";
             case BACKUP_NOT_FOUND -> "balsa backup list";
             case BACKUP_IN_PROGRESS -> "balsa backup status --wait, and then again";
             case CLUSTER_NOT_EMPTY -> "a new cluster, or --topic TOPIC --as NEW_NAME to restore one topic";

@@ -49,7 +49,7 @@ public final class MirrorAdmin {
             promote(copy, mirrors, partition -> ends.values().getOrDefault(partition, -1L));
             findings.notes()
                     .add(
-                            "nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial, and groups may read records again");
+                            "the lag is that of the last report, and omits what the source received later; nothing was compared: each partition is a committed prefix of its source, but a transaction across partitions may be partial, and groups may read records again");
         }
         // Also for topics that were promoted already, by a command that may have died just afterwards.
         findings.notes()

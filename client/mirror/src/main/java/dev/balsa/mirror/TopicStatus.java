@@ -75,7 +75,10 @@ public record TopicStatus(
                 .map(MirrorPartition::getState)
                 .toList();
         if (mirror.getLink().getPromotedAtMs() != 0) {
-            return states.contains(MirrorState.MIRROR_STATE_SOURCE_WRITTEN) ? State.SOURCE_WRITTEN : State.PROMOTED;
+            return states.contains(MirrorState.MIRROR_STATE_SOURCE_WRITTEN)
+                            && mirror.getReportAgeMs() < MAX_REPORT_AGE_MS
+                    ? State.SOURCE_WRITTEN
+                    : State.PROMOTED;
         } else if (states.contains(MirrorState.MIRROR_STATE_STOPPED)) {
             return State.STOPPED;
         } else if (!mirror.hasReport() || mirror.getReportAgeMs() >= MAX_REPORT_AGE_MS) {
