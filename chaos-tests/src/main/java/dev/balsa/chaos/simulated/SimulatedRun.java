@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.history.History;
@@ -279,6 +280,14 @@ public final class SimulatedRun {
     }
 
     private void onElected(SimulatedMachine machine, GroupDescriptor replica, int term) {
+        if (MirrorLoad.isAddedLater(replica.topic(), replica.partition())
+                && world.coverage()
+                        .allows(
+                                Allowance.ROLLED_BACK_OPERATION,
+                                cluster.main().rollbacks().isActive())) {
+            // The rollback may lose the partition's creation, which the mirror then repeats.
+            return;
+        }
         // A topic that is created again starts its terms again.
         String topic = TopicChurn.owns(replica.topic()) ? replica.topic() + "-" + replica.topicId() : replica.topic();
         world.coverage().count(Coverage.Event.ELECTIONS);

@@ -69,6 +69,12 @@ public final class MirrorLoad {
         return main.withTopic(SourceTraffic.INPUT, SourceTraffic.INPUT_PARTITIONS);
     }
 
+    /** Whether a mirror creates this partition during the run, rather than before the faults. */
+    public static boolean isAddedLater(String topic, int partition) {
+        return topic.equals(SourceTraffic.OUTPUT)
+                || (topic.equals(SourceTraffic.INPUT) && partition >= SourceTraffic.INPUT_PARTITIONS);
+    }
+
     /** Returns the compacted mirror topic. */
     public static WorkloadContext table(WorkloadContext main) {
         return main.withTopic(SourceTraffic.TABLE, 1);
