@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Keeps mirrors running, disturbs them, and promotes their topics. No mirror has a reason to stop or to exit. */
+/** Keeps mirrors running, disturbs them, and promotes their topics. Fails the run if one stops or exits. */
 final class MirrorOperator {
     private final MirrorCommands commands;
     private final Randomness random;
@@ -69,6 +69,8 @@ final class MirrorOperator {
             reports.getReportsList().stream()
                     .flatMap(report -> report.getPartitionsList().stream())
                     .filter(partition -> partition.getState() == MirrorState.MIRROR_STATE_STOPPED)
+                    // A corrupt object hides the end of a tiered copy, until it is repaired or put back.
+                    .filter(partition -> !partition.getDetail().startsWith("OBJECT_CORRUPT"))
                     .forEach(partition -> {
                         throw Invariant.MIRROR_PROGRESS.violation("A partition has stopped: " + partition.getDetail());
                     });
