@@ -84,11 +84,13 @@ class Failures:
         source.set_offset("too-far", "open-0", 1000, "", None)
         source.set_offset("bystanders", "open-0", 1, "", None)
         await_equal("another group", lambda: copy.offsets("bystanders"), {"open-0": 1}, self.running)
-        check_fails(self.mirror("promote"), "readers", "too-far")
+        check_fails(self.mirror("promote"), "readers", "pending")
         check_equal("the groups", [copy.offsets("readers"), copy.offsets("too-far")], [{"open-0": 7}, {}])
         source.commit(producer)
+        await_equal("the group", lambda: copy.offsets("readers"), {"open-0": 9}, self.running)
+        check_fails(self.mirror("promote"), "too-far")
         source.set_offset("too-far", "open-0", 3, "", None)
-        await_equal("the groups", lambda: [copy.offsets("readers"), copy.offsets("too-far")], [{"open-0": 9}, {"open-0": 3}], self.running)
+        await_equal("the corrected group", lambda: copy.offsets("too-far"), {"open-0": 3}, self.running)
 
     def source_down(self):
         content = self.content("healthy")
