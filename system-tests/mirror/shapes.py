@@ -146,12 +146,15 @@ class Shapes:
         check_equal("the megabytes of the batches", [batch["bytes"] // 10 ** 6 for batch in self.batches("large")], [2, 0, 0])
 
     def share_group(self):
+        """The start offset that Kafka reports is one acknowledgement behind, so the copy delivers "d" again."""
         source = self.source
         source.create("jobs")
         source.configure("GROUP", "workers", "share.auto.offset.reset", "earliest")
-        source.send("jobs-0", "abc")
-        check_equal("the jobs", source.receive("workers", "jobs", "c"), list("abc"))
-        for values, end in (("de", source.commit), ("xy", source.abort), ("f", source.commit)):
+        for values in ("abc", "d"):
+            source.send("jobs-0", values)
+            check_equal("the jobs", source.receive("workers", "jobs", values[-1]), list(values))
+        check_equal("the start offset", source.share_start("workers", "jobs-0"), 3)
+        for values, end in (("e", source.commit), ("xy", source.abort), ("f", source.commit)):
             source.send("jobs-0", values, FIRST)
             end(FIRST)
 
