@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -46,7 +47,10 @@ public final class Mirroring extends Scenario {
     private static final int PROMOTED_PARTITIONS = 1000;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    @Option(names = "--records", paramLabel = "N", description = "Size of the backlog, in records of about 200 B.")
+    @Option(
+            names = "--records",
+            paramLabel = "N",
+            description = "Size of the backlog, in records of about 200 B; 0 for only the promotion.")
     private int records = 8_000_000;
 
     @Option(names = "--codec", paramLabel = "CODEC", description = "Compression of the source and of both copies.")
@@ -99,7 +103,7 @@ public final class Mirroring extends Scenario {
                 shared.add("Records", shared.scaled(records));
                 shared.add("Values, MB", fill(source, TOPIC, PARTITIONS, shared.scaled(records)) / 1e6);
                 shared.add("Stored, MB", storedMb(source));
-                List<String> subjects = List.of(MIRROR_MAKER, MIRROR);
+                List<String> subjects = records == 0 ? List.of() : List.of(MIRROR_MAKER, MIRROR);
                 for (String subject : subjects) {
                     runner.once("Warm-up of the brokers", subject, trial -> copy(trial, source, copy));
                 }
@@ -112,6 +116,9 @@ public final class Mirroring extends Scenario {
     /** Writes JSON events, and returns their size in bytes. */
     private long fill(Side source, String topic, int partitions, int count) throws Exception {
         source.cluster.createTopic(topic, partitions, Map.of());
+        // Kafka names a leader before that has created its log.
+        Await.untilRemote("the logs of " + topic, () -> source.records(topic, partitions) == 0);
+        AtomicReference<Exception> failure = new AtomicReference<>();
         Map<String, String> options = new HashMap<>(source.cluster.clientOptions(Client.KAFKA));
         options.putAll(Map.of("compression.type", codec, "batch.size", "16384", "linger.ms", "100"));
         SplittableRandom random = new SplittableRandom(1);
@@ -124,18 +131,17 @@ public final class Mirroring extends Scenario {
                         + random.nextInt(50_000) + ",\"quantity\":" + random.nextInt(10) + ",\"cents\":"
                         + random.nextInt(100_000) + "}],\"currency\":\"EUR\",\"channel\":\"web\"}";
                 bytes += event.length();
-                // The count below detects a failed write.
                 producer.send(
                         topic,
                         i % partitions,
                         customer.getBytes(StandardCharsets.UTF_8),
                         event.getBytes(StandardCharsets.UTF_8),
-                        _ -> {});
+                        error -> failure.compareAndSet(null, error));
             }
             producer.close(Await.TIMEOUT);
         }
         if (source.records(topic, partitions) != count) {
-            throw new IOException("Kafka has not stored all records of " + topic);
+            throw new IOException("Kafka has not stored all records of " + topic, failure.get());
         }
         return bytes;
     }
