@@ -29,6 +29,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -118,7 +119,7 @@ public final class Mirroring extends Scenario {
         source.cluster.createTopic(topic, partitions, Map.of());
         // Kafka names a leader before that has created its log.
         Await.untilRemote("the logs of " + topic, () -> source.records(topic, partitions) == 0);
-        AtomicReference<Exception> failure = new AtomicReference<>();
+        AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
         Map<String, String> options = new HashMap<>(source.cluster.clientOptions(Client.KAFKA));
         options.putAll(Map.of("compression.type", codec, "batch.size", "16384", "linger.ms", "100"));
         SplittableRandom random = new SplittableRandom(1);
