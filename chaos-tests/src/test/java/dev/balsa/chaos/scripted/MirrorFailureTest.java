@@ -16,6 +16,7 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.mirror.Mirror;
 import dev.balsa.proto.v1.ImportMirrorOffsetsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.TimestampType;
 import dev.balsa.proto.v1.TopicServiceGrpc;
@@ -252,6 +253,20 @@ class MirrorFailureTest {
         source.log(RESULTS).endTransaction(7, false);
         steps.awaitEqual();
         assertEquals("", steps.promote());
+    }
+
+    @Test
+    void forcedPromotionDoesNotGuessWhichOfSeveralSourcesIsLost() {
+        steps.runUntilEqual();
+        TextCalls.of(cluster)
+                .call(
+                        MirrorServiceGrpc.getPutMirrorMethod(),
+                        "topic: 'other' partitions: 1 source {cluster_id: 'other' topic_id: 't'}");
+
+        assertMentions("--topics", steps.tryForcePromotion());
+        assertEquals(
+                "MIRROR_READ_ONLY",
+                copy.tryProduce("orders", 0, "own").getError().getReason());
     }
 
     @Test

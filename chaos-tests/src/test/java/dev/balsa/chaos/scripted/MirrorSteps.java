@@ -66,7 +66,11 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements Auto
     }
 
     void forcePromotion() {
-        assertEquals("", problems(commands().forcePromotion()));
+        assertEquals("", tryForcePromotion());
+    }
+
+    String tryForcePromotion() {
+        return problems(commands().forcePromotion());
     }
 
     /** Waits until {@code verify} succeeds, and then compares both sides independently of the mirror. */

@@ -22,7 +22,7 @@ final class PromoteCommand extends SourceCommand {
     @Option(
             names = "--force",
             description =
-                    "Promote the selected mirrors of all sources as they are, without what they have not copied yet. Needs no source.")
+                    "Promote the selected mirrors as they are, without what they have not copied yet. Needs no source.")
     private boolean force;
 
     @Option(names = "--yes", description = "Skip the confirmation prompt of --force.")

@@ -40,6 +40,15 @@ public final class MirrorAdmin {
                 .map(mirror -> new TopicState(mirror, settings.tuning()))
                 .toList();
         List<TopicState> mirrors = topics.stream().filter(TopicState::isActive).toList();
+        List<String> sources =
+                mirrors.stream().map(TopicState::sourceClusterId).distinct().toList();
+        // Without a connection, an address does not tell which of them is lost.
+        if (sources.size() > 1 && settings.topics().included().isEmpty()) {
+            findings.problems()
+                    .add("this cluster mirrors several sources (" + String.join(", ", sources)
+                            + "); name the topics to promote with --topics");
+            return findings.finish(0);
+        }
         if (topics.isEmpty()) {
             findings.problems().add("no selected topic is a mirror; see `balsa mirror status`");
         } else if (!mirrors.isEmpty()) {
