@@ -63,8 +63,8 @@ class DeleteRecordsRequest(_message.Message):
     before_offset: int
     no_forward: bool
     cluster_id: str
-    topic_id: str
-    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., before_offset: int | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., topic_id: str | None = ...) -> None: ...
+    mirror_topic_id: str
+    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., before_offset: int | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., mirror_topic_id: str | None = ...) -> None: ...
 
 class DeleteRecordsResponse(_message.Message):
     log_start_offset: int

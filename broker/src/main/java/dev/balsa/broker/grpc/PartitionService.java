@@ -68,7 +68,7 @@ final class PartitionService implements BindableService {
         return api.deleteRecords(
                         call,
                         CommonMessages.partition(request.getTarget()),
-                        GroupMessages.topicId(request.getTopicId()),
+                        GroupMessages.topicId(request.getMirrorTopicId()),
                         request.getBeforeOffset())
                 .thenApply(offset -> DeleteRecordsResponse.newBuilder()
                         .setLogStartOffset(offset)

@@ -409,6 +409,25 @@ class MirrorFailureTest {
         assertReadOnly();
     }
 
+    @Test
+    void offsetIsNotStoredBeyondWhatAForcedRecoveryHasLeft() {
+        steps.runWithRareChecksOfTheCopy();
+        steps.awaitEqual();
+        cluster.awaitHealthy();
+        cluster.kill(1);
+        append("d");
+        steps.awaitEqual();
+
+        cluster.kill(2, 3);
+        cluster.start(1);
+        new RecoverySteps(cluster).replace(2, 3);
+        copy.recover();
+        commit(4);
+
+        cluster.await("the offset is stored", () -> committed() == 4);
+        assertEquals(4, copy.endOffset("orders", 0));
+    }
+
     private ModelLog orders() {
         return source.log(ORDERS);
     }

@@ -92,10 +92,12 @@ class MirrorServiceTest {
         var record = cluster.via(2).fetch("t", 0, 7).getData().getRecords().getRecords(0);
         assertEquals(List.of(9L, 42L), List.of(record.getOffset(), record.getTimestampMs()));
         assertEquals(Set.of("RECORD_TOO_LARGE"), calls.errors(getProduceMethod(), mirrorWrite(10, 0, large, large)));
-        String deletion = "target {topic: 't'} before_offset: 8 topic_id: '%s'";
+        String deletion = "target {topic: 't'} before_offset: 8 mirror_topic_id: '%s'";
         var method = PartitionServiceGrpc.getDeleteRecordsMethod();
         assertEquals(Set.of("UNKNOWN_TOPIC"), calls.errors(method, deletion.formatted(new UUID(1, 1))));
         assertEquals(8, calls.call(method, deletion.formatted(topicId)).getLogStartOffset());
+        promote();
+        assertEquals(Set.of("NOT_A_MIRROR"), calls.errors(method, deletion.formatted(topicId)));
     }
 
     @Test

@@ -69,8 +69,22 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements Auto
         assertEquals("", tryForcePromotion());
     }
 
+    /** Starts a mirror that looks up the ends of idle partitions only every ten minutes. */
+    void runWithRareChecksOfTheCopy() {
+        commandsForAllTopics(new MirrorSettings.Tuning(/* intervalMs= */ 500, /* stallMs= */ 600_000, 1 << 10, 1 << 20))
+                .run();
+    }
+
+    /** Like {@code promote --force} without {@code --topics}. */
     String tryForcePromotion() {
-        return problems(commands().forcePromotion());
+        return problems(commandsForAllTopics(commands().settings().tuning()).forcePromotion());
+    }
+
+    private MirrorCommands commandsForAllTopics(MirrorSettings.Tuning tuning) {
+        var all = new Selection(List.of(), List.of());
+        var settings =
+                new MirrorSettings(all, all, false, false, commands().settings().writes(), tuning);
+        return new MirrorCommands(commands().processes(), source, settings);
     }
 
     /** Waits until {@code verify} succeeds, and then compares both sides independently of the mirror. */

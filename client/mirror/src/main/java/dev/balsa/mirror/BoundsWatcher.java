@@ -159,7 +159,7 @@ final class BoundsWatcher {
             if (mirror != null && mirror.getLink().getPromotedAtMs() == 0 && mayFollowStart(partition)) {
                 var request = DeleteRecordsRequest.newBuilder()
                         .setTarget(partition.target())
-                        .setTopicId(partition.topic().copyId())
+                        .setMirrorTopicId(partition.topic().copyId())
                         .setBeforeOffset(Objects.requireNonNull(starts.get(partition)))
                         .build();
                 partition.onCopyStart(context.copy()

@@ -88,12 +88,14 @@ final class GroupSync {
         // The copy is read first, so that an import cannot replace what a later reading of the source has stored.
         var stored = positions.onCopy(groups);
         var source = positions.atSource(groups.values());
-        boolean hasChanges = groups.values().stream()
-                .anyMatch(group -> source.values().containsKey(group.name())
-                        && stored.values().containsKey(group.name())
-                        && !GroupPositions.differing(group, source.get(group.name()), stored.get(group.name()))
-                                .isEmpty());
-        Map<TopicPartition, Long> ends = hasChanges ? awaitCut() : Map.of();
+        Set<TopicPartition> changed = groups.values().stream()
+                .filter(group -> source.values().containsKey(group.name())
+                        && stored.values().containsKey(group.name()))
+                .flatMap(group ->
+                        GroupPositions.differing(group, source.get(group.name()), stored.get(group.name())).stream())
+                .collect(Collectors.toSet());
+        Map<TopicPartition, Long> ends = changed.isEmpty() ? Map.of() : awaitCut();
+        confirmEnds(changed);
         upToDate.removeAll(groups.keySet());
         var results = context.tasks()
                 .forEach(
@@ -169,6 +171,20 @@ final class GroupSync {
             }
             context.tasks().pause();
         }
+    }
+
+    /** A forced recovery may have truncated an idle partition since its last write was acknowledged. */
+    private void confirmEnds(Set<TopicPartition> partitions) {
+        Map<PartitionState, Long> acknowledged = new TreeMap<>();
+        context.partitions(each -> partitions.contains(each.name()))
+                .forEach(each -> acknowledged.put(each, each.endOffset()));
+        var ends = context.copy().endOffsets(acknowledged.keySet());
+        acknowledged.forEach((partition, endOffset) -> {
+            if (ends.get(partition) < endOffset) {
+                partition.reset();
+                throw MirrorException.unavailable("they wait for " + partition + ", whose copy has lost records");
+            }
+        });
     }
 
     /** A group may have written its output to a partition that the mirror has yet to discover. */

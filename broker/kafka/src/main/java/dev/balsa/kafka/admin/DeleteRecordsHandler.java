@@ -46,8 +46,8 @@ public final class DeleteRecordsHandler {
                 topicResult.partitions().add(result);
                 var id = new PartitionId(topic.name(), partition.partitionIndex());
                 deletions.add(() -> resolve(request, id, partition.offset())
-                        .thenCompose(
-                                offset -> request.api().admin().deleteRecords(request, id, /* topicId= */ null, offset))
+                        .thenCompose(offset ->
+                                request.api().admin().deleteRecords(request, id, /* mirrorId= */ null, offset))
                         .handle((startOffset, thrown) -> thrown == null
                                 ? result.setLowWatermark(startOffset)
                                 : result.setErrorCode(

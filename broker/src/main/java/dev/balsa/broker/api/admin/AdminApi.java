@@ -16,6 +16,7 @@ import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.MirrorErrors;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -264,17 +265,17 @@ public final class AdminApi {
     /**
      * Deletes the records before an offset and returns the new log start offset. Served by the partition's leader.
      *
-     * @param topicId null for any topic of that name
+     * @param mirrorId if not null, the topic must be a mirror with this id
      */
     public CompletableFuture<Long> deleteRecords(
-            RequestContext context, PartitionId partition, @Nullable UUID topicId, long beforeOffset) {
+            RequestContext context, PartitionId partition, @Nullable UUID mirrorId, long beforeOffset) {
         return accessControl.audited(
                 context,
                 "DeleteRecords",
                 AclOperation.DELETE,
                 Resource.topic(partition.topic()),
                 () -> partitions.serve(partition, (_, replica, onValue, onFailure) -> {
-                    Failure rejection = checkDeletion(replica, topicId);
+                    Failure rejection = checkDeletion(replica, mirrorId);
                     if (rejection == null) {
                         replica.deleteRecords(beforeOffset, onValue::accept, onFailure);
                     } else {
@@ -283,12 +284,17 @@ public final class AdminApi {
                 }));
     }
 
-    private @Nullable Failure checkDeletion(PartitionReplica replica, @Nullable UUID topicId) {
+    private @Nullable Failure checkDeletion(PartitionReplica replica, @Nullable UUID mirrorId) {
+        if (mirrorId != null) {
+            // Compaction is no obstacle, since the source may have deleted records under an earlier policy.
+            TopicImage topic = metadata.image().topic(replica.topicId());
+            return topic != null && topic.isMirror()
+                    ? PartitionRouter.topicMismatch(replica, mirrorId)
+                    : MirrorErrors.notMirror(replica.partition().topic());
+        }
         CleanupPolicy cleanup = replica.producePolicy().cleanup();
-        TopicImage topic = metadata.image().topic(replica.topicId());
-        // The source of a mirror may have deleted records under an earlier policy.
-        if (!cleanup.compacts() || cleanup.deletes() || (topic != null && topic.isMirror())) {
-            return PartitionRouter.topicMismatch(replica, topicId);
+        if (!cleanup.compacts() || cleanup.deletes()) {
+            return null;
         }
         return Failure.of(
                 ErrorReason.POLICY_VIOLATION,
