@@ -115,7 +115,8 @@ export async function readRecord({ topic, topicId, partition, offset }) {
   const [decoded, encoded] = await Promise.all(['RECORD_FORMAT_RECORDS', 'RECORD_FORMAT_ENCODED'].map(fetchOne));
   const record = decoded.records?.records[0];
   if (record?.offset !== Number(offset)) {
-    const cause = offset < decoded.highWatermark ? 'it was compacted away or not mirrored' : 'it has not been written yet';
+    const cause =
+      offset < decoded.highWatermark ? 'it was compacted away or not mirrored' : 'it has not been written yet';
     throw apiError({ reason: 'UNKNOWN_RECORD', message: `there is no record at offset ${offset}: ${cause}` });
   }
   return { ...record, producer: encoded.encodedBatches.map(producerOf)[0] };
