@@ -17,6 +17,7 @@ import dev.balsa.mirror.Mirror;
 import dev.balsa.proto.v1.ImportMirrorOffsetsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.TimestampType;
 import dev.balsa.proto.v1.TopicServiceGrpc;
@@ -235,6 +236,26 @@ class MirrorFailureTest {
 
         assertMentions("another cluster", steps.problems(mirror));
         assertStops("another cluster");
+    }
+
+    @Test
+    void clusterDoesNotMirrorItself() {
+        source.setId(copy.metadata().getClusterId());
+
+        assertMentions("the same cluster", steps.problems(Mirror::plan));
+        assertMentions("the same cluster", steps.problems(steps.run()));
+    }
+
+    @Test
+    void recordsThatAClientDeletesOnTheCopyAreReported() {
+        steps.runUntilEqual();
+        var _ = TextCalls.of(cluster)
+                .call(PartitionServiceGrpc.getDeleteRecordsMethod(), "target { topic: 'orders' } before_offset: 2");
+
+        steps.awaitHealth("MIRROR_INCOMPLETE", "before offset 2 are deleted only on the copy");
+        assertMentions("delete them at the source too", steps.promote());
+        orders().deleteBefore(2);
+        steps.awaitEqual();
     }
 
     @Test

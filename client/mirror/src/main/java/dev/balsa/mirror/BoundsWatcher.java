@@ -138,6 +138,22 @@ final class BoundsWatcher {
         });
     }
 
+    /** Describes the partitions whose copy has deleted records that the source still has. */
+    List<String> missingStarts() {
+        return context
+                .partitions(each -> each.isPositioned()
+                        && each.startOffset() > each.source().startOffset())
+                .stream()
+                .map(each -> missingStart(each, each.startOffset()))
+                .toList();
+    }
+
+    static String missingStart(PartitionState partition, long copyStartOffset) {
+        return partition + ": the records before offset " + copyStartOffset
+                + " are deleted only on the copy; delete them at the source too, or "
+                + partition.topic().copyAgain();
+    }
+
     /** A partition that retention has overtaken keeps its records. */
     private static boolean mayFollowStart(PartitionState partition) {
         long startOffset = partition.source().startOffset();

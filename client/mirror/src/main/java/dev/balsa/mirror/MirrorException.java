@@ -40,6 +40,13 @@ public final class MirrorException extends RuntimeException {
     }
 
     static MirrorException ofCopy(BrokerFailure failure) {
+        // gRPC rejects such a request before the broker sees it, with a code that otherwise means overload.
+        if (failure.isTransport() && failure.message().contains("exceeds maximum size")) {
+            return new MirrorException(
+                    Kind.REJECTED,
+                    Reason.REASON_RECORD_TOO_LARGE,
+                    failure.message() + "; for up to 64 MiB, give the copy's brokers 1 GiB of heap");
+        }
         boolean isTransient = failure.isRetriable() || failure.reason() == Reason.REASON_OFFSET_OUT_OF_RANGE;
         Kind kind = failure.isAuthentication() ? Kind.AUTHENTICATION : isTransient ? Kind.UNAVAILABLE : Kind.REJECTED;
         return new MirrorException(kind, failure.reason(), failure.reasonName() + " on the copy: " + failure.message());

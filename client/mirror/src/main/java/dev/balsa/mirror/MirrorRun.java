@@ -142,6 +142,7 @@ final class MirrorRun {
                 context.intervalMs() / 2,
                 () -> Texts.errors(
                         "cannot move the log start of ", watcher.followStarts().errors()));
+        repeat("deleted records", context.intervalMs() / 2, watcher::missingStarts);
         repeat("group offsets", context.intervalMs(), new GroupSync(context, topics::isExpected)::sync);
         repeat("settings", 2 * context.intervalMs(), () -> {
             if (context.activeTopics().isEmpty()) {

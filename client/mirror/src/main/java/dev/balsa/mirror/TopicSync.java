@@ -57,9 +57,8 @@ final class TopicSync {
      * @param graceMs for how long a topic must be missing at the source before it stops
      */
     void discover(long graceMs) {
-        onCopy = context.copy().refreshMetadata().getTopicsList().stream()
-                .map(TopicMetadata::getName)
-                .collect(Collectors.toSet());
+        var copy = context.copy().refreshMetadata();
+        onCopy = copy.getTopicsList().stream().map(TopicMetadata::getName).collect(Collectors.toSet());
         readMirrors();
         Set<String> names = new TreeSet<>(context.topics().keySet());
         context.source().topicNames().stream()
@@ -69,6 +68,12 @@ final class TopicSync {
         var latestOptions = context.source().topicOptions(names);
         var latest = context.source().topics(names);
         clusterId = context.source().clusterId();
+        if (clusterId.equals(copy.getClusterId())) {
+            // Its empty topics would become read-only mirrors of themselves.
+            throw new MirrorException(
+                    MirrorException.Kind.REJECTED,
+                    "the source and the copy are the same cluster; correct --source or --bootstrap");
+        }
         options = latestOptions;
         described = latest;
         // A topic that was promoted from another cluster is an ordinary one for this source.

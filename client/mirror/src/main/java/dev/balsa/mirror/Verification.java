@@ -156,7 +156,9 @@ final class Verification {
             } else if (endOffset < before.stableOffset() || endOffset > now.endOffset()) {
                 differences.add(partition + " ends at offset " + before.endOffset() + " at the source, but at "
                         + endOffset + " on the copy");
-            } else if (startOffset < before.startOffset() || startOffset > now.startOffset()) {
+            } else if (startOffset > now.startOffset()) {
+                differences.add(BoundsWatcher.missingStart(partition, startOffset));
+            } else if (startOffset < before.startOffset()) {
                 differences.add(partition + " starts at offset " + before.startOffset() + " at the source, but at "
                         + startOffset + " on the copy");
             }
