@@ -379,7 +379,17 @@ class MirrorFailureTest {
     }
 
     @Test
-    void deletionAtTheSourceAfterThePromotionDeletesNothing() {
+    void newPartitionOfTheSourceAfterThePromotionIsReported() {
+steps.runUntilEqual();
+assertEquals("", steps.promote());
+
+source.addPartition("orders");
+
+steps.awaitHealth("MIRROR_SOURCE_WRITTEN", "further partitions");
+}
+
+@Test
+void deletionAtTheSourceAfterThePromotionDeletesNothing() {
         steps.runUntilEqual().process().loseResponses(request -> request instanceof ListMirrorsRequest ? 0 : -1);
         assertEquals("", steps.promote());
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "status",
         description =
-                "Shows the state and lag of mirror topics, as last reported. Needs no source. Exits with 10 unless all are copying or promoted, and with 3 if there is none.",
+                "Shows the state and lag of mirror topics, as last reported. Needs no source. Exits with 10 unless all are copying or promoted without a warning, and with 3 if there is none.",
         footer = {"", "Example:", "  balsa mirror status"})
 final class StatusCommand extends CopyCommand {
     @Override

@@ -76,7 +76,7 @@ record KafkaCalls(Scheduler scheduler) {
                                 + "); allow the mirror READ, DESCRIBE and DESCRIBE_CONFIGS there");
             } else if (cause instanceof TimeoutException) {
                 return MirrorException.unavailable(
-                        "the source does not respond, or lacks a leader; check its brokers, --source, and security.protocol in --source-config");
+                        "the source does not respond, or lacks a leader; check its brokers, that --source is a Kafka listener, and security.protocol in --source-config");
             }
         }
         return MirrorException.unavailable("the source failed: " + String.join(": ", messages));

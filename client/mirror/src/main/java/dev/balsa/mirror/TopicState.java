@@ -17,6 +17,7 @@ final class TopicState {
     private @Nullable String lossCause;
     private long lostAtMs;
     private boolean isLost;
+private int sourcePartitions;
 
     TopicState(MirrorTopic mirror, MirrorSettings.Tuning tuning) {
         this.tuning = tuning;
@@ -94,7 +95,12 @@ final class TopicState {
         return lossCause;
     }
 
-    void setSourceOptions(Map<String, Option> options) {
+    void setSourcePartitions(int count) { sourcePartitions = count; }
+
+/** Returns whether the source has partitions that it lacked at the promotion. */
+boolean hasGrownSincePromotion() { return isPromoted() && sourcePartitions > mirror.getLink().getPromotedEndOffsetsCount(); }
+
+void setSourceOptions(Map<String, Option> options) {
         sourceOptions = options;
     }
 
