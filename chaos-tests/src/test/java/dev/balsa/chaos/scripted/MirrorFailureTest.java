@@ -380,16 +380,16 @@ class MirrorFailureTest {
 
     @Test
     void newPartitionOfTheSourceAfterThePromotionIsReported() {
-steps.runUntilEqual();
-assertEquals("", steps.promote());
+        steps.runUntilEqual();
+        assertEquals("", steps.promote());
 
-source.addPartition("orders");
+        source.topic("orders").logs().add(new ModelLog());
 
-steps.awaitHealth("MIRROR_SOURCE_WRITTEN", "further partitions");
-}
+        steps.awaitHealth("MIRROR_SOURCE_WRITTEN", "further partitions");
+    }
 
-@Test
-void deletionAtTheSourceAfterThePromotionDeletesNothing() {
+    @Test
+    void deletionAtTheSourceAfterThePromotionDeletesNothing() {
         steps.runUntilEqual().process().loseResponses(request -> request instanceof ListMirrorsRequest ? 0 : -1);
         assertEquals("", steps.promote());
 

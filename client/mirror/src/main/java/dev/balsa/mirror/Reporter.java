@@ -141,10 +141,14 @@ final class Reporter {
     /** Describes the offsets that the source has beyond a promoted partition's end, or returns null. */
     static @Nullable String sourceWritten(PartitionState partition, long sourceEndOffset) {
         long endOffset = partition.promotedEndOffset();
-        if (endOffset >= 0 && sourceEndOffset > endOffset) { return "the source has offsets " + endOffset + " to " + (sourceEndOffset - 1)
-                        + ", which the promoted copy lacks; move their producer, and send them again"; }
-// The copy has no partition to report them on, so the first one stands for them.
-return partition.name().partition() == 0 && partition.topic().hasGrownSincePromotion() ? "the source has further partitions, which the promoted copy lacks; move their producers, and send their records again" : null;
+        if (endOffset >= 0 && sourceEndOffset > endOffset) {
+            return "the source has offsets " + endOffset + " to " + (sourceEndOffset - 1)
+                    + ", which the promoted copy lacks; move their producer, and send them again";
+        }
+        // The copy has no partition to report them on, so the first one stands for them.
+        return partition.name().partition() == 0 && partition.topic().hasGrownSincePromotion()
+                ? "the source has further partitions, which the promoted copy lacks; move their producers, and send their records again"
+                : null;
     }
 
     private static String shortened(String text) {

@@ -17,7 +17,7 @@ final class TopicState {
     private @Nullable String lossCause;
     private long lostAtMs;
     private boolean isLost;
-private int sourcePartitions;
+    private int sourcePartitions;
 
     TopicState(MirrorTopic mirror, MirrorSettings.Tuning tuning) {
         this.tuning = tuning;
@@ -95,12 +95,16 @@ private int sourcePartitions;
         return lossCause;
     }
 
-    void setSourcePartitions(int count) { sourcePartitions = count; }
+    void setSourcePartitions(int count) {
+        sourcePartitions = count;
+    }
 
-/** Returns whether the source has partitions that it lacked at the promotion. */
-boolean hasGrownSincePromotion() { return isPromoted() && sourcePartitions > mirror.getLink().getPromotedEndOffsetsCount(); }
+    /** Returns whether the source has partitions that it lacked at the promotion. */
+    boolean hasGrownSincePromotion() {
+        return isPromoted() && sourcePartitions > mirror.getLink().getPromotedEndOffsetsCount();
+    }
 
-void setSourceOptions(Map<String, Option> options) {
+    void setSourceOptions(Map<String, Option> options) {
         sourceOptions = options;
     }
 

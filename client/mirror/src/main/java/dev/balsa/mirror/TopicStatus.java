@@ -38,7 +38,7 @@ public record TopicStatus(
         SOURCE_WRITTEN
     }
 
-    /** Returns whether the topic is being copied with its options and groups, or is promoted and lacks nothing that is known. */
+    /** Returns whether the topic is being copied in full, or is promoted and lacks nothing that is known. */
     public boolean isHealthy() {
         return (state == State.COPYING || state == State.PROMOTED) && details.isEmpty();
     }

@@ -89,8 +89,10 @@ final class TopicSync {
             if (topic.lossCause() == null && options.values().containsKey(topic.name())) {
                 topic.setSourceOptions(options.get(topic.name()));
             }
-            if (topic.lossCause() == null && described.values().containsKey(topic.name())) { topic.setSourcePartitions(described.get(topic.name()).partitions()); }
-if (topic.isPromoted()) {
+            if (topic.lossCause() == null && described.values().containsKey(topic.name())) {
+                topic.setSourcePartitions(described.get(topic.name()).partitions());
+            }
+            if (topic.isPromoted()) {
                 promoted.add(topic.name());
             }
         }
