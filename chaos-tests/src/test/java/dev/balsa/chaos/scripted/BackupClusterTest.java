@@ -115,7 +115,10 @@ class BackupClusterTest {
         var other = new BackupCalls(cluster.otherCluster(1).startAll());
 
         String problem = other.list().getProblems(0).getProblem();
-        assertTrue(problem.contains("has format version 1") && problem.contains("the version that wrote it"), problem);
+        assertTrue(
+                problem.contains("has format version " + (StoredObjects.MANIFEST_VERSION - 1))
+                        && problem.contains("the version that wrote it"),
+                problem);
         assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.restore(backup, "")));
         assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.describe(backup)));
         assertEquals("UNSUPPORTED_VERSION", failureOf(() -> other.verify(1, backup)));
