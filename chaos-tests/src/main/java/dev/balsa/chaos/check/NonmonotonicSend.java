@@ -19,14 +19,17 @@ final class NonmonotonicSend implements Checker {
         this.historyIndex = historyIndex;
     }
 
-    private record Producer(int process, String partition) {}
+    /** One process can run several transactional producers, whose records have no order among each other. */
+    private record Producer(int process, String transactionalId, String partition) {}
 
     @Override
     public void onInvoked(HistoryLine line, Operation operation) {
         if (!(operation.request() instanceof Request.Send send) || !send.idempotent()) {
             return;
         }
-        Producer producer = new Producer(operation.process(), send.partition());
+        Transaction transaction = historyIndex.transactions().find(send.transaction());
+        Producer producer = new Producer(
+                operation.process(), transaction == null ? "" : transaction.transactionalId(), send.partition());
         int first = firstWithKnownOffset(send, 0, 1);
         if (first == Records.NONE) {
             return;

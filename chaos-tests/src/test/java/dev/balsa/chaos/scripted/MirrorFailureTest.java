@@ -389,6 +389,21 @@ class MirrorFailureTest {
     }
 
     @Test
+    void mirrorWaitsForTheBrokersThatANewTopicNeeds() {
+        ScriptedCluster degraded = new ScriptedCluster(3, 1).startAll();
+        degraded.kill(2, 3);
+        degraded.advance(Duration.ofSeconds(20));
+
+        try (var other = new MirrorSteps(degraded, source)) {
+            Command mirror = other.run();
+            degraded.advance(Duration.ofSeconds(10));
+            assertFalse(mirror.result().isDone());
+            degraded.start(2, 3);
+            other.awaitEqual();
+        }
+    }
+
+    @Test
     void deletionAtTheSourceAfterThePromotionDeletesNothing() {
         steps.runUntilEqual().process().loseResponses(request -> request instanceof ListMirrorsRequest ? 0 : -1);
         assertEquals("", steps.promote());

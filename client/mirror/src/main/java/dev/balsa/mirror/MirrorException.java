@@ -47,7 +47,9 @@ public final class MirrorException extends RuntimeException {
                     Reason.REASON_RECORD_TOO_LARGE,
                     failure.message() + "; for up to 64 MiB, give the copy's brokers 1 GiB of heap");
         }
-        boolean isTransient = failure.isRetriable() || failure.reason() == Reason.REASON_OFFSET_OUT_OF_RANGE;
+        boolean isTransient = failure.isRetriable()
+                || failure.reason() == Reason.REASON_TOO_FEW_BROKERS
+                || failure.reason() == Reason.REASON_OFFSET_OUT_OF_RANGE;
         Kind kind = failure.isAuthentication() ? Kind.AUTHENTICATION : isTransient ? Kind.UNAVAILABLE : Kind.REJECTED;
         return new MirrorException(kind, failure.reason(), failure.reasonName() + " on the copy: " + failure.message());
     }
