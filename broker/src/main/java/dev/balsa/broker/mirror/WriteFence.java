@@ -29,10 +29,13 @@ final class WriteFence implements ReplicaComponent {
     /** The latest term in which this replica has confirmed its metadata as the leader. */
     private int confirmedTerm = -1;
 
-    /** The metadata version that {@link #isMirror} is from, which saves each write a lookup. */
+    /** The metadata version that {@link #topic} is from, which saves each write a lookup. */
     private long version = -1;
 
-    private boolean isMirror;
+    /** Null if the metadata lacks the topic. After a crash, a replica can start before the metadata has caught up. */
+    private @Nullable TopicImage topic;
+
+    private boolean hasFailedToConfirm;
 
     WriteFence(ReplicaContext replica, MetadataSource metadata) {
         this.replica = replica;
@@ -50,15 +53,15 @@ final class WriteFence implements ReplicaComponent {
     public @Nullable CompletableFuture<Failure> checkWrite(CheckedBatch batch) {
         boolean isMirrored = batch.isMirrored();
         boolean isAllowed =
-                isMirrored ? isMirror() && confirmedTerm == replica.leadership().term() : !isMirror();
+                isMirrored ? isMirror() && confirmedTerm == replica.leadership().term() : isWritable();
         // Applications treat the rejection as fatal, so it must not come from stale metadata.
         return isAllowed ? null : confirm().thenApply(isCurrent -> rejection(isMirrored, isCurrent));
     }
 
     private Failure rejection(boolean isMirrored, boolean isCurrent) {
-        String topic = replica.partition().topic();
-        if (isCurrent && isMirrored != isMirror()) {
-            return isMirrored ? MirrorErrors.notMirror(topic) : MirrorErrors.readOnly(topic);
+        String name = replica.partition().topic();
+        if (isCurrent && (isMirrored ? isWritable() : isMirror())) {
+            return isMirrored ? MirrorErrors.notMirror(name) : MirrorErrors.readOnly(name);
         }
         return Failure.of(
                         ErrorReason.NO_LEADER,
@@ -76,6 +79,7 @@ final class WriteFence implements ReplicaComponent {
                 .get()
                 .thenApplyAsync(
                         isCurrent -> {
+                            hasFailedToConfirm = !isCurrent;
                             if (isCurrent) {
                                 confirmedTerm = Math.max(confirmedTerm, term);
                             }
@@ -84,14 +88,30 @@ final class WriteFence implements ReplicaComponent {
                         replica.group()::execute);
     }
 
+    /** Another replica may know the topic, and so take writes without a controller. */
+    @Override
+    public boolean yieldsLeadership() {
+        return hasFailedToConfirm && topic() == null;
+    }
+
     private boolean isMirror() {
+        TopicImage known = topic();
+        return known != null && known.isMirror();
+    }
+
+    private boolean isWritable() {
+        TopicImage known = topic();
+        return known != null && !known.isMirror();
+    }
+
+    private @Nullable TopicImage topic() {
         MetadataImage image = metadata.image();
         if (image.version() != version) {
-            TopicImage topic = image.topic(replica.log().descriptor().topicId());
-            isMirror = topic != null && topic.isMirror();
+            topic = image.topic(replica.log().descriptor().topicId());
+
             version = image.version();
         }
-        return isMirror;
+        return topic;
     }
 
     @Override

@@ -9,6 +9,7 @@ import static dev.balsa.proto.v1.MirrorServiceGrpc.getReportMirrorsMethod;
 import static dev.balsa.proto.v1.ProduceServiceGrpc.getProduceMethod;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -79,6 +80,21 @@ class MirrorServiceTest {
         assertEquals(Set.of("NO_LEADER"), stale.errors(getProduceMethod(), mirrorWrite(2, 0, "late")));
         assertEquals(Set.of("NO_LEADER"), stale.errors(getProduceMethod(), CLIENT_WRITE));
         assertEquals(List.of("copied", "client"), cluster.via(1).values("t", 0));
+    }
+
+    @Test
+    void leaderWhoseMetadataLacksTheTopicTakesNoClientWrite() {
+        put("partitions: 1");
+        cluster.cutMetadata(1);
+        cluster.broker(1).cutPower();
+        cluster.broker(1).deleteState();
+        cluster.broker(1).launch();
+        cluster.via(2).transferLeadership("t", 0, 1);
+        assertNull(cluster.broker(1).image().topic("t"));
+
+        assertEquals(Set.of("NO_LEADER"), calls.errors(getProduceMethod(), CLIENT_WRITE));
+        cluster.await(
+                "a broker that knows the topic leads", () -> cluster.via(2).leader("t", 0) != 1);
     }
 
     @Test
