@@ -22,6 +22,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.TopicCreated;
 import dev.balsa.raft.RaftGroupId;
@@ -73,6 +74,9 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     /** Tasks since the last checkpoint. The event loop adds to them without taking the lock. */
     private final Map<RaftGroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
 
+    /** Whether a writable topic has become a mirror since the last flush. Guarded by this. */
+    private boolean hasNewMirror;
+
     /**
      * @param self only tasks for this replica id are stored
      * @param featureLevels an image above these levels is rejected
@@ -86,6 +90,11 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
 
     @Override
     protected void diff(MetadataImage before, MetadataImage after, RowWriter rows) {
+        for (String name : MapDiff.changedKeys(before.topics(), after.topics())) {
+            TopicImage old = before.topic(name);
+            TopicImage topic = after.topic(name);
+            hasNewMirror |= old != null && !old.isMirror() && topic != null && topic.isMirror();
+        }
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_GROUP_ID), StateKeys.value(after.nextGroupId()));
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_PRODUCER_ID), StateKeys.value(after.nextProducerId()));
         if (before.recoveredProducerId() != after.recoveredProducerId()) {
@@ -204,6 +213,22 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         tasks.forEach((group, task) -> batch.put(Family.LOCAL, taskKey(group), new byte[] {code(task)}));
         store.write(batch);
         tasks.forEach(unsavedTasks::remove);
+        if (hasNewMirror) {
+            flushNewMirror();
+        }
+    }
+
+    /** After a crash, this broker could otherwise lead the topic as a writable one until it reaches the controller. */
+    private void flushNewMirror() throws IOException {
+        try {
+            store.flush();
+            hasNewMirror = false;
+        } catch (IOException e) {
+            // The rows are written, so the checkpoint must advance. The next one flushes again.
+            if (!DiskFull.isCauseOf(e)) {
+                throw e;
+            }
+        }
     }
 
     @Override

@@ -98,6 +98,22 @@ class MirrorServiceTest {
     }
 
     @Test
+    void powerCutDoesNotMakeAnAdoptedTopicWritableAgain() {
+        cluster.via(2).createTopic("t", 1, 3);
+        // A graceful stop makes the writable topic durable.
+        cluster.stop(1);
+        cluster.start(1);
+        put("partitions: 1");
+        cluster.cutMetadata(1);
+        cluster.broker(1).cutPower();
+        cluster.broker(1).launch();
+        cluster.via(2).transferLeadership("t", 0, 1);
+
+        assertFalse(calls.errors(getProduceMethod(), CLIENT_WRITE).isEmpty());
+        assertEquals(0, cluster.via(2).endOffset("t", 0));
+    }
+
+    @Test
     void rulesOfTheTopicDoNotApplyToWhatTheSourceHasAccepted() {
         put("partitions: 1" + option("cleanup.policy", "compact") + option("max.message.bytes", "2000")
                 + option("message.timestamp.type", "LogAppendTime") + option("compression.type", "gzip"));
