@@ -82,12 +82,13 @@ public final class RandomMetadataRecords {
                 MetadataRecords.brokerUnregistered(3 + random.nextInt(3)));
     }
 
+    /** A promoted one, since a new mirror flushes the state, which tests of crashes want to control. */
     private static MetadataRecord mirror(MetadataImage image) {
         return MetadataRecords.mirrorChanged(
                 image.topicNames().lastKey(),
                 MirrorLink.newBuilder()
                         .setSyncedAtMs(image.version())
-                        .setPromotedAtMs(image.version() % 2)
+                        .setPromotedAtMs(1)
                         .build());
     }
 
