@@ -64,7 +64,7 @@ final class MixedGroupClient {
     /** The member epoch or the generation; 0 before the first. */
     private long epoch;
 
-    /** What the coordinator has last assigned, and what the application consumes. Revocation takes an iteration. */
+    /** The latest assignment, and the partitions that the member owns. Revocation takes an iteration. */
     private Set<Integer> assigned = Set.of();
 
     private Set<Integer> held = Set.of();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a mirror does, and what health says, after each failure of the source, the copy or the mirror itself. */
+/** Tests recovery and health reports after each failure of the source, the copy or the mirror process. */
 class MirrorFailureTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition RESULTS = new TopicPartition("results", 0);

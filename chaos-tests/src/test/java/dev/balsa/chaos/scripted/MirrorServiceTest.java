@@ -32,7 +32,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What brokers guarantee for mirror topics, whatever the mirror process sends. */
+/** Tests the brokers' guarantees for mirror topics, including the fencing of delayed requests. */
 class MirrorServiceTest {
     private static final String SOURCE = "topic: 't' source {cluster_id: 'kafka' topic_id: 'first'} ";
     private static final String CLIENT_WRITE =

@@ -42,7 +42,7 @@ public record Findings(
                 problems.stream().distinct().toList());
     }
 
-    /** What a plan would do with a topic, or what another command has done. */
+    /** The planned or completed action for a topic. */
     public enum Action {
         CREATE,
         /** An empty topic becomes a mirror. */

@@ -8,7 +8,7 @@ import dev.balsa.proto.v1.Reason;
 public final class MirrorException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** What can end the failure. */
+    /** The class of the error, which decides whether the mirror retries. */
     public enum Kind {
         /** A retry. */
         UNAVAILABLE,

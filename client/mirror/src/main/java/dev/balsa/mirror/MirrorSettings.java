@@ -3,7 +3,7 @@ package dev.balsa.mirror;
 import dev.balsa.common.record.CompressionType;
 import java.util.Set;
 
-/** What a mirror copies, and how. */
+/** The configuration of a mirror: its topics and groups, write options and timeouts. */
 public record MirrorSettings(
         Selection topics, Selection groups, boolean copiesAcls, boolean copiesQuotas, Writes writes, Tuning tuning) {
     /**

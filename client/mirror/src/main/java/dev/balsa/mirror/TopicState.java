@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the process knows about one mirror topic. A copy that is created again gets a new instance. */
+/** The in-memory state of one mirror topic. A copy that is created again gets a new instance. */
 final class TopicState {
     private final MirrorSettings.Tuning tuning;
     private final List<PartitionState> partitions = new ArrayList<>();
