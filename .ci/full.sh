@@ -147,7 +147,7 @@ part_kafka-applications() {
 
 part_mirror() {
   require_clients
-  require_debian kcat:kcat
+  require_debian kcat:kcat tc:iproute2
   system-tests/mirror/check
 }
 

@@ -86,8 +86,9 @@ final class BoundsWatcher {
                 blocked.add(partition);
             } else if (idleMs.getAsLong() - since.idleMs() >= context.stallMs()
                     || waitedMs >= BUSY_FACTOR * context.stallMs()) {
-                partition.onStall("no records arrive from offset " + endOffset
-                        + "; check the partition's leader and the quotas at the source, and --rate-limit");
+                partition.onStall(
+                        "no records arrive from offset " + endOffset
+                                + "; check the partition's leader and the quotas at the source, the bandwidth to it, and --rate-limit");
             } else {
                 partition.onStall(null);
             }

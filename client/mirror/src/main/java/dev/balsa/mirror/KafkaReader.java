@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
@@ -31,19 +30,38 @@ import org.apache.kafka.common.serialization.Deserializer;
 /** Reads committed records with Kafka's consumer, without a group. */
 final class KafkaReader implements Source.Reader {
     private static final int MAX_POLL_BYTES = 4 << 20;
+    private static final String FETCH_MAX_BYTES = "fetch.max.bytes";
 
     private final ThreadScheduler scheduler;
     private final String clusterId;
     private final Fields fields = new Fields();
-    private final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
-    private final Set<TopicPartition> assigned = new HashSet<>();
+    private final Map<String, Object> client;
+    private final FetchSize fetchSize;
 
-    KafkaReader(ThreadScheduler scheduler, Map<String, Object> client, String clusterId) {
+    /** The position of each assigned partition. */
+    private final Map<TopicPartition, Long> positions = new HashMap<>();
+
+    private KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+    private int fetchBytes;
+
+    /** The consumer's totals by broker at the last sample, and the time that it has been polled since. */
+    private Map<String, FetchSize.Traffic> sampled = Map.of();
+
+    private long polledMs;
+
+    KafkaReader(ThreadScheduler scheduler, Map<String, Object> client, String clusterId, FetchSize fetchSize) {
         this.scheduler = scheduler;
+        this.client = client;
         this.clusterId = clusterId;
+        this.fetchSize = fetchSize;
+        this.fetchBytes = fetchSize.bytes();
+        this.consumer = newConsumer();
+    }
+
+    private KafkaConsumer<ByteBuffer, ByteBuffer> newConsumer() {
         Map<String, Object> options = new HashMap<>(Map.of(
-                "fetch.max.bytes",
-                4 << 20,
+                FETCH_MAX_BYTES,
+                fetchBytes,
                 "fetch.max.wait.ms",
                 100,
                 "max.poll.records",
@@ -63,28 +81,36 @@ final class KafkaReader implements Source.Reader {
                 false,
                 "group.protocol",
                 "classic"));
-        consumer = scheduler.blocking(() -> new KafkaConsumer<>(options, fields, fields));
+        return scheduler.blocking(() -> new KafkaConsumer<>(options, fields, fields));
     }
 
     @Override
     public void seek(Map<TopicPartition, Long> offsets) {
         remove(offsets.keySet());
-        assigned.addAll(offsets.keySet());
-        consumer.assign(KafkaCalls.toKafka(assigned));
+        positions.putAll(offsets);
+        assign(offsets);
+    }
+
+    private void assign(Map<TopicPartition, Long> offsets) {
+        consumer.assign(KafkaCalls.toKafka(positions.keySet()));
         offsets.forEach((partition, offset) -> consumer.seek(KafkaCalls.toKafka(partition), offset));
     }
 
     @Override
     public void remove(Collection<TopicPartition> partitions) {
-        if (assigned.removeAll(new HashSet<>(partitions))) {
-            consumer.assign(KafkaCalls.toKafka(assigned));
+        if (positions.keySet().removeAll(new HashSet<>(partitions))) {
+            consumer.assign(KafkaCalls.toKafka(positions.keySet()));
         }
     }
 
     @Override
     public Lookup<TopicPartition, Chunk> poll(long timeoutMs) {
+        if (polledMs >= FetchSize.SAMPLE_MS && !client.containsKey(FETCH_MAX_BYTES)) {
+            adjustFetchSize();
+        }
         return scheduler.blocking(() -> {
             Lookup<TopicPartition, Chunk> chunks = new Lookup<>();
+            long startMs = scheduler.nowMs();
             fields.polledBytes = 0;
             try {
                 convert(consumer.poll(Duration.ofMillis(timeoutMs)), chunks.values());
@@ -94,6 +120,8 @@ final class KafkaReader implements Source.Reader {
             } catch (KafkaException e) {
                 affected(e).forEach(partition -> chunks.errors().put(partition, KafkaCalls.translate(e)));
             }
+            polledMs += scheduler.nowMs() - startMs;
+            chunks.values().forEach((partition, chunk) -> positions.replace(partition, chunk.nextOffset()));
             if (fields.hasSeenAnotherCluster) {
                 throw MirrorException.unavailable("the source's address leads to another cluster; correct --source");
             }
@@ -101,10 +129,47 @@ final class KafkaReader implements Source.Reader {
         });
     }
 
+    /** The options of a consumer are fixed, so another size needs another consumer. */
+    private void adjustFetchSize() {
+        Map<String, FetchSize.Traffic> totals = totals();
+        List<FetchSize.Traffic> sample = totals.entrySet().stream()
+                .map(each -> each.getValue().since(sampled.getOrDefault(each.getKey(), FetchSize.Traffic.NONE)))
+                .toList();
+        sampled = totals;
+        polledMs = 0;
+        if (fetchSize.adjust(fetchBytes, sample)) {
+            fetchBytes = fetchSize.bytes();
+            sampled = Map.of();
+            close();
+            consumer = KafkaSource.create(this::newConsumer);
+            assign(positions);
+        }
+    }
+
+    /** The consumer counts the bytes of a response as they arrive, and the response once it is complete. */
+    private Map<String, FetchSize.Traffic> totals() {
+        Map<String, Long> responses = new HashMap<>();
+        Map<String, Long> bytes = new HashMap<>();
+        consumer.metrics().forEach((name, metric) -> {
+            Map<String, Long> totals = switch (name.name()) {
+                case "response-total" -> responses;
+                case "incoming-byte-total" -> bytes;
+                default -> null;
+            };
+            if (totals != null && name.tags().containsKey("node-id")) {
+                totals.put(name.tags().get("node-id"), ((Number) metric.metricValue()).longValue());
+            }
+        });
+        Map<String, FetchSize.Traffic> totals = new HashMap<>();
+        bytes.forEach(
+                (node, total) -> totals.put(node, new FetchSize.Traffic(responses.getOrDefault(node, 0L), total)));
+        return totals;
+    }
+
     private Collection<TopicPartition> affected(KafkaException error) {
         // Only the message names the partition of a corrupt batch.
         List<String> words = List.of(String.valueOf(error.getMessage()).split("[.,]?(\\s|$)"));
-        List<TopicPartition> named = assigned.stream()
+        List<TopicPartition> named = positions.keySet().stream()
                 .filter(partition -> switch (error) {
                     case InvalidOffsetException invalid -> invalid.partitions().contains(KafkaCalls.toKafka(partition));
                     case TopicAuthorizationException denied ->
@@ -112,7 +177,7 @@ final class KafkaReader implements Source.Reader {
                     default -> words.contains(partition.toString());
                 })
                 .toList();
-        return named.isEmpty() ? assigned : named;
+        return named.isEmpty() ? positions.keySet() : named;
     }
 
     private static void convert(ConsumerRecords<ByteBuffer, ByteBuffer> polled, Map<TopicPartition, Chunk> chunks) {

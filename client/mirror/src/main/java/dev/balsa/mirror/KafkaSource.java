@@ -43,6 +43,7 @@ public final class KafkaSource implements Source, AutoCloseable {
     private final KafkaCalls calls;
     private final Map<String, Object> options =
             new HashMap<>(Map.of("client.id", "balsa-mirror", "metric.reporters", "", "enable.metrics.push", false));
+    private final FetchSize fetchSize = new FetchSize();
     private @Nullable Admin admin;
 
     /** @param options those of Kafka's clients. The mirror overrides the ones that its correctness depends on. */
@@ -64,7 +65,7 @@ public final class KafkaSource implements Source, AutoCloseable {
         return admin;
     }
 
-    private static <T> T create(Supplier<T> client) {
+    static <T> T create(Supplier<T> client) {
         try {
             return client.get();
         } catch (KafkaException e) {
@@ -207,7 +208,7 @@ public final class KafkaSource implements Source, AutoCloseable {
 
     @Override
     public Source.Reader newReader(String clusterId) {
-        return create(() -> new KafkaReader(scheduler, options, clusterId));
+        return create(() -> new KafkaReader(scheduler, options, clusterId, fetchSize));
     }
 
     @Override
