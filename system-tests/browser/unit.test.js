@@ -217,8 +217,8 @@ test('a search continues exactly after a bound, a cancellation and a failure', a
 
 test('a mirror counts as copying only by a recent report on all of its partitions', () => {
   const reported = (state) => ({ state: `MIRROR_STATE_${state}`, endOffset: 4, sourceEndOffset: 7, detail: '' });
-  function summary(states, { reportAgeMs = 0, promotedAtMs = 0, warning = '' } = {}) {
-    const link = { source: {}, promotedAtMs, promotedEndOffsets: [] };
+  function summary(states, { reportAgeMs = 0, promotedAtMs = 0, warning = '', divergence = '' } = {}) {
+    const link = { source: {}, divergence, promotedAtMs, promotedEndOffsets: [] };
     const report = states && { partitions: states.map(reported), warning };
     const { state, lag } = describeMirror({ partitions: 2, link, report, reportAgeMs });
     return [state, lag];
@@ -226,6 +226,7 @@ test('a mirror counts as copying only by a recent report on all of its partition
   const old = { reportAgeMs: 31_000 };
   assert.deepEqual(summary(['COPYING', 'COPYING']), ['COPYING', 6]);
   assert.deepEqual(summary(['COPYING', 'COPYING'], { warning: 'a group' }), ['INCOMPLETE', 6]);
+  assert.deepEqual(summary(['COPYING', 'WAITING'], { divergence: 'offset 3' }), ['DIVERGED', 6]);
   assert.deepEqual(summary(['COPYING']), ['UNKNOWN', null]);
   assert.deepEqual(summary(undefined, old), ['NOT_RUNNING', null]);
   assert.deepEqual(summary(['COPYING', 'WAITING'], old), ['NOT_RUNNING', 6]);

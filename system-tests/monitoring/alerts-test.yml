@@ -103,6 +103,7 @@ tests:
       - {series: 'balsa_mirror_partitions{job="waiting",instance="a",state="waiting"}', values: 1x20}
       - {series: 'balsa_mirror_partitions{job="brief",instance="a",state="waiting"}', values: 0x17 1x2}
       - {series: 'balsa_mirror_partitions{job="written",instance="a",state="source_written"}', values: 1x20}
+      - {series: 'balsa_mirror_diverged_topics{job="diverged",instance="a"}', values: 1x20}
       - {series: 'balsa_mirror_incomplete_topics{job="incomplete",instance="a"}', values: 1x20}
     promql_expr_test:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
@@ -112,6 +113,7 @@ tests:
           - {labels: '{alertname="BalsaMirrorNotRunning",job="dead"}', value: 1}
           - {labels: '{alertname="BalsaMirrorWaiting",job="waiting"}', value: 1}
           - {labels: '{alertname="BalsaMirrorSourceWritten",job="written"}', value: 1}
+          - {labels: '{alertname="BalsaMirrorDiverged",job="diverged"}', value: 1}
           - {labels: '{alertname="BalsaMirrorIncomplete",job="incomplete"}', value: 1}
 
   - name: a mirror's lag fires if it grows, but not during the first copy

@@ -25,7 +25,8 @@ class MirrorLink(_message.Message):
     synced_at_ms: int
     promoted_at_ms: int
     promoted_end_offsets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ...) -> None: ...
+    divergence: str
+    def __init__(self, *, source: MirrorSource | None = ..., copied_configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., promoted_at_ms: int | None = ..., promoted_end_offsets: _t.Iterable[int] | None = ..., divergence: str | None = ...) -> None: ...
 
 class PutMirrorRequest(_message.Message):
     topic: str
@@ -38,7 +39,8 @@ class PutMirrorRequest(_message.Message):
     validate_only: bool
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    divergence: str
+    def __init__(self, *, topic: str | None = ..., source: MirrorSource | None = ..., partitions: int | None = ..., replication_factor: int | None = ..., configs: _t.Mapping[str, str] | None = ..., synced_at_ms: int | None = ..., topic_id: str | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., divergence: str | None = ...) -> None: ...
 
 class PutMirrorResponse(_message.Message):
     mirror: MirrorTopic

@@ -319,6 +319,14 @@ groups:
           summary: 'The mirror of {{ $value }} partitions in {{ $labels.job }} has stopped and needs an operator.'
           description: '`balsa mirror status` names the cause and a remedy.'
 
+      - alert: BalsaMirrorDiverged
+        expr: max by (job) (balsa_mirror_diverged_topics) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} mirror topics in {{ $labels.job }} have other records than their source.'
+          description: '`balsa mirror status` names the first difference and a remedy.'
+
       - alert: BalsaMirrorNotRunning
         # The minimum, since a node that is cut off receives no reports.
         expr: min by (job) (balsa_mirror_partitions{state="not_running"}) > 0

@@ -65,6 +65,7 @@ final class MirrorControl {
                 .setSource(request.getSource())
                 .putAllCopiedConfigs(canonical)
                 .setSyncedAtMs(request.getSyncedAtMs() == 0 ? link.getSyncedAtMs() : request.getSyncedAtMs())
+                .setDivergence(request.hasDivergence() ? request.getDivergence() : link.getDivergence())
                 .build();
         if (!updated.equals(link)) {
             add(List.of(MetadataRecords.mirrorChanged(topic.id(), updated)));

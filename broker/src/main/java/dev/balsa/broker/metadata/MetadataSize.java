@@ -38,7 +38,9 @@ public final class MetadataSize {
         for (TopicImage topic : image.topics().values()) {
             bytes += of(topic.configs());
             if (topic.mirror() != null) {
-                bytes += MIRROR_BYTES + of(topic.mirror().getCopiedConfigsMap());
+                bytes += MIRROR_BYTES
+                        + topic.mirror().getDivergence().length()
+                        + of(topic.mirror().getCopiedConfigsMap());
             }
         }
         for (Map<String, String> options : image.dynamicConfigs().values()) {

@@ -147,6 +147,9 @@ public enum Metric {
             "state"),
     MIRROR_INCOMPLETE_TOPICS(
             Type.GAUGE, "Mirror topics with an option or a group's position that could not be copied."),
+    MIRROR_DIVERGED_TOPICS(
+            Type.GAUGE,
+            "Mirror topics in which a verification or promotion has found other records than at the source."),
     MIRROR_LAG_OFFSETS(
             Type.GAUGE,
             "Offsets by which a mirror topic was behind its source at the last report. The same on all brokers.",

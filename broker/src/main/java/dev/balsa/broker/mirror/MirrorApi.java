@@ -53,6 +53,7 @@ import org.jspecify.annotations.Nullable;
 /** Creates, lists and promotes mirror topics, and takes their reports; see {@code mirror.proto}. Thread-safe. */
 public final class MirrorApi {
     private static final Pattern SOURCE_ID = Pattern.compile("\\p{Print}{1,128}");
+    private static final Pattern DIVERGENCE = Pattern.compile("\\p{Print}{0,500}");
     private static final int PAGE_BYTES = 1 << 20;
 
     /** @param executor does the work that grows with the number of partitions */
@@ -118,6 +119,9 @@ public final class MirrorApi {
         if (!Stream.of(source.getClusterId(), source.getTopicId()).allMatch(SOURCE_ID.asMatchPredicate())) {
             throw FailureException.invalid(
                     "the source is invalid; set its cluster_id and topic_id to 1 to 128 printable ASCII characters");
+        }
+        if (!DIVERGENCE.matcher(request.getDivergence()).matches()) {
+            throw FailureException.invalid("the divergence is invalid; use up to 500 printable ASCII characters");
         }
         return request.toBuilder()
                 .setSource(source.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()))

@@ -19,6 +19,7 @@ public record MirrorHealth(MirrorReports reports) implements HealthCheck {
     public List<Problem> checkCluster(Cluster cluster) {
         List<Status> all = reports.all();
         return Stream.of(
+                        diverged(all).map(message -> Problem.error("MIRROR_DIVERGED", Problem.CLUSTER, message)),
                         inState(all, MirrorState.MIRROR_STATE_STOPPED, "the mirror has stopped copying ")
                                 .map(message -> Problem.error("MIRROR_STOPPED", Problem.CLUSTER, message)),
                         inState(all, MirrorState.MIRROR_STATE_WAITING, "the mirror is waiting to copy ")
@@ -45,6 +46,16 @@ public record MirrorHealth(MirrorReports reports) implements HealthCheck {
                         + first.report()
                                 .getPartitions(partitions.getFirst().partition())
                                 .getDetail());
+    }
+
+    private static Optional<String> diverged(List<Status> all) {
+        List<Status> diverged =
+                all.stream().filter(status -> !status.divergence().isEmpty()).toList();
+        return diverged.stream()
+                .findFirst()
+                .map(first -> "the copy of " + names(diverged) + " differs from its source (" + first.divergence()
+                        + "); delete the copy with `balsa topic delete`, and the mirror copies it again, or repeat"
+                        + " `balsa mirror verify` once the source has deleted those records");
     }
 
     private static Optional<String> notRunning(List<Status> all) {

@@ -43,6 +43,9 @@ public record MirrorMetrics(MirrorReports reports, int maxTopics) implements Met
         samples.add(Metric.MIRROR_INCOMPLETE_TOPICS, (double) mirrors.stream()
                 .filter(status -> !status.report().getWarning().isEmpty())
                 .count());
+        samples.add(Metric.MIRROR_DIVERGED_TOPICS, (double) mirrors.stream()
+                .filter(status -> !status.divergence().isEmpty())
+                .count());
         samples.addLargest(
                 Metric.MIRROR_LAG_OFFSETS,
                 mirrors.stream()

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -45,6 +46,11 @@ public final class MirrorReports {
 
         boolean isStale() {
             return ageMs >= STALE_MS;
+        }
+
+        /** Empty unless a comparison with the source has found different records. */
+        String divergence() {
+            return Objects.requireNonNull(topic.mirror()).getDivergence();
         }
 
         /** The partitions that are in the state now. Only a stop outlasts the process that has reported it. */

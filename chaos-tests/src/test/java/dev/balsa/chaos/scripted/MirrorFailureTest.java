@@ -206,6 +206,109 @@ class MirrorFailureTest {
         assertMentions("diverged", steps.promote());
     }
 
+    /** Only a full comparison finds it, since the last records are equal. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void divergenceBeforeTheLastRecordsStaysInHealthUntilItIsGone(boolean isFoundByPromotion) {
+        IntStream.range(0, 20).forEach(i -> append("same-" + i));
+        steps.runUntilEqual();
+        orders().elect(2);
+        append("other");
+        IntStream.range(0, 20).forEach(i -> append("same-" + i));
+        append("d");
+        cluster.eventually(() -> assertEquals(24, copy.endOffset("orders", 0)));
+
+        String difference = "orders-0: the logs have diverged: the records at offset 2 differ";
+        assertMentions(
+                difference, steps.problems(isFoundByPromotion ? mirror -> mirror.promote(true) : Mirror::verify));
+        steps.awaitHealth("MIRROR_DIVERGED", difference);
+        assertMentions(difference, steps.promote());
+
+        cluster.kill(1, 2, 3);
+        cluster.start(1, 2, 3);
+        source.topic("orders").options().put("segment.ms", "500000");
+        append("e");
+        cluster.eventually(() -> assertEquals(25, copy.endOffset("orders", 0)));
+        cluster.await(
+                "the option is copied",
+                () -> "500000"
+                        .equals(cluster.broker(1)
+                                .image()
+                                .topic("orders")
+                                .configs()
+                                .get("segment.ms")));
+        steps.awaitHealth("MIRROR_DIVERGED", difference);
+        assertFalse(copy.health().getHealthy());
+
+        commit(3);
+        orders().deleteBefore(3);
+        steps.awaitEqual();
+    }
+
+    @Test
+    void lostTailThatOnlyAPromotionFindsReachesHealth() {
+        steps.runUntilEqual().process().kill();
+        orders().elect(2);
+
+        assertMentions("lost its tail", steps.promote());
+        steps.awaitHealth("MIRROR_DIVERGED", "lost its tail");
+        assertMentions("ends at offset 2", steps.problems(Mirror::verify));
+        steps.awaitHealth("MIRROR_DIVERGED", "lost its tail");
+
+        steps.forcePromotion();
+        steps.awaitHealth("MIRROR_DIVERGED", "");
+    }
+
+    /** Leaders take writes without a controller, so this one cannot know better. */
+    @Test
+    void writeToALeaderThatMissedTheAdoptionIsKeptAndReported() {
+        copy.createTopic("orders", 1, 3);
+        cluster.awaitHealthy();
+        BlockingClient other = cluster.via(2);
+        other.transferLeadership("orders", 0, 2);
+        cluster.cutMetadata(1);
+        steps.run();
+        cluster.eventually(() -> assertEquals(FIRST, other.values("orders", 0)));
+        other.transferLeadership("orders", 0, 1);
+        copy.produce("orders", 0, "own");
+        cluster.heal();
+        append("d");
+
+        steps.awaitHealth("MIRROR_STOPPED", "the records at offset 3 differ");
+        assertMentions("diverged", steps.promote());
+        assertEquals(List.of("a", "b", "c", "own"), copy.values("orders", 0));
+    }
+
+    @Test
+    void promotionThatAForcedRecoveryHasLostCostsNoRecordAndCanBeRepeated() {
+        steps.runUntilEqual();
+        cluster.awaitHealthy();
+        cluster.via(2).transferLeadership("orders", 0, 2);
+        String topicId = cluster.broker(1).image().topic("orders").id().toString();
+        cluster.cutMetadata(1);
+        // Elects another controller, so that broker 1 does not append the promotion.
+        cluster.via(2).createTopic("other", 1, 1);
+        var _ = new TextCalls(cluster, 2)
+                .call(
+                        MirrorServiceGrpc.getPromoteMirrorsMethod(),
+                        "topics {topic: 'orders' topic_id: '" + topicId + "' end_offsets: 3}");
+        cluster.via(2).produce("orders", 0, "own");
+        cluster.via(2).commit("readers", "orders", 0, 4);
+        cluster.advance(Duration.ofSeconds(10));
+        orders().deleteBefore(3);
+        cluster.kill(2, 3);
+        cluster.heal();
+        new RecoverySteps(cluster).replace(2, 3);
+        copy.recover();
+
+        steps.awaitHealth("MIRROR_STOPPED", "balsa mirror promote --force");
+        assertReadOnly();
+        steps.forcePromotion();
+        copy.produce("orders", 0, "more");
+        assertEquals(List.of("a", "b", "c", "own", "more"), copy.values("orders", 0));
+        assertEquals(4, committed());
+    }
+
     @Test
     void deletedSourceTopicKeepsItsCopyAndOffsets() {
         steps.runUntilEqual();

@@ -93,7 +93,7 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements Auto
         TaskProcess process = cluster.startTaskProcess();
         var audit = new CopyAudit(process, source, new Coverage(), new Rollbacks());
         cluster.await("both sides are compared", process.start(() -> audit.checkComplete(false))::isDone);
-        Stream.of("MIRROR_STOPPED", "MIRROR_WAITING", "MIRROR_NOT_RUNNING", "MIRROR_INCOMPLETE")
+        Stream.of("MIRROR_STOPPED", "MIRROR_DIVERGED", "MIRROR_WAITING", "MIRROR_NOT_RUNNING", "MIRROR_INCOMPLETE")
                 .forEach(kind -> awaitHealth(kind, ""));
     }
 

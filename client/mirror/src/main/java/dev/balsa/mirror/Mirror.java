@@ -41,7 +41,7 @@ public final class Mirror {
         }
     }
 
-    /** Compares every record, the bounds, the options and the groups' positions. Changes nothing. */
+    /** Compares every record, the bounds, the options and the groups' positions. Stores the result for health. */
     public Findings verify() {
         try (tasks) {
             return new Verification(context, new TopicSync(context), Findings.empty()).run();

@@ -72,7 +72,9 @@ public final class MirrorAdmin {
                     topic.mirror(),
                     topic.isPromoted() ? Findings.Action.ALREADY_PROMOTED : Findings.Action.PROMOTED,
                     status.lagOffsets());
-            if (topic.isActive() && status.state() != TopicStatus.State.COPYING) {
+            if (topic.hasStoredDivergence()) {
+                findings.notes().add(topic.mirror().getLink().getDivergence());
+            } else if (topic.isActive() && status.state() != TopicStatus.State.COPYING) {
                 findings.notes()
                         .add("topic " + topic.name()
                                 + " was not being copied, so it may lack more than its last known lag");

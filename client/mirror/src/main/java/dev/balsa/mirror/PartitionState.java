@@ -38,6 +38,7 @@ final class PartitionState implements Comparable<PartitionState> {
     private @Nullable Long suspectedAtMs;
     private @Nullable String stall;
     private @Nullable String stopCause;
+    private @Nullable String divergence;
 
     PartitionState(TopicState topic, int partition, MirrorSettings.Tuning tuning) {
         this.topic = topic;
@@ -186,14 +187,27 @@ final class PartitionState implements Comparable<PartitionState> {
         }
     }
 
-    /** Stops the partition if every check during the grace period has found a cause at the same end of the copy. */
-    void suspect(String cause, long nowMs, long graceMs) {
+    /** Fails, and returns whether every check during the grace period has found a cause at the same end of the copy. */
+    boolean suspect(String cause, long nowMs, long graceMs) {
         long sinceMs = suspectedAtMs == null ? nowMs : suspectedAtMs;
         fail(MirrorException.unavailable("checking whether " + cause), nowMs);
         suspectedAtMs = sinceMs;
-        if (nowMs - sinceMs >= graceMs) {
-            stop(cause);
-        }
+        return nowMs - sinceMs >= graceMs;
+    }
+
+    /** Stops the partition because both sides have different records. */
+    void stopAsDiverged(String difference) {
+        divergence = difference;
+        // A forced recovery of the copy can lose a promotion, after which the further records are those of clients.
+        stop(difference + "; " + topic.copyAgain()
+                + ", or if applications write to the copy, keep it with `balsa mirror promote --force --topics "
+                + topic.name() + "`");
+    }
+
+    /** Returns the difference that this process has found, or null. */
+    @Nullable
+    String divergence() {
+        return divergence;
     }
 
     /** Stops the partition for the life of this process or of the copy. */

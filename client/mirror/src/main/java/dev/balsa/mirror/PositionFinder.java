@@ -5,7 +5,6 @@ import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.MirrorLink;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
-import dev.balsa.proto.v1.PutMirrorRequest;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -101,11 +100,10 @@ final class PositionFinder {
         long endOffset = partition.endOffset();
         if (source.endOffset() < endOffset) {
             // A new leader of Kafka may have a lower high watermark until its followers have fetched.
-            partition.suspect(
+            suspectDivergence(
+                    partition,
                     "the logs have diverged: the source has lost its tail, and ends at offset " + source.endOffset()
-                            + " before the copy's " + endOffset + "; "
-                            + partition.topic().copyAgain(),
-                    context.nowMs(),
+                            + " before the copy's " + endOffset,
                     context.stallMs());
             return false;
         } else if (source.stableOffset() < endOffset) {
@@ -116,10 +114,9 @@ final class PositionFinder {
                     + (source.startOffset() - 1) + " before they were copied";
             if (!acceptsGap(partition)) {
                 // Another mirror may have copied them since the end was read.
-                partition.suspect(
-                        lost + "; to continue without them, run the mirror with --accept-gap " + partition,
-                        context.nowMs(),
-                        context.intervalMs() / 2);
+                if (partition.suspect(lost, context.nowMs(), context.intervalMs() / 2)) {
+                    partition.stop(lost + "; to continue without them, run the mirror with --accept-gap " + partition);
+                }
                 return false;
             }
             context.log()
@@ -127,6 +124,12 @@ final class PositionFinder {
                             + (source.startOffset() - 1));
         }
         return true;
+    }
+
+    private void suspectDivergence(PartitionState partition, String difference, long graceMs) {
+        if (partition.suspect(difference, context.nowMs(), graceMs)) {
+            partition.stopAsDiverged(difference);
+        }
     }
 
     private boolean acceptsGap(PartitionState partition) {
@@ -183,13 +186,7 @@ final class PositionFinder {
     private void storeDoubt(TopicState topic) {
         MirrorLink link = topic.mirror().getLink();
         if (topic.isSourceCompacted() && link.getSyncedAtMs() != TombstoneHorizon.LONG_AGO_MS) {
-            var request = PutMirrorRequest.newBuilder()
-                    .setTopic(topic.name())
-                    .setTopicId(topic.copyId())
-                    .setSource(link.getSource())
-                    .setPartitions(topic.partitions().size())
-                    .putAllConfigs(link.getCopiedConfigsMap())
-                    .setSyncedAtMs(TombstoneHorizon.LONG_AGO_MS);
+            var request = TopicState.unchanged(topic.mirror()).setSyncedAtMs(TombstoneHorizon.LONG_AGO_MS);
             topic.update(context.copy()
                     .call(MirrorServiceGrpc.getPutMirrorMethod(), request.build())
                     .getMirror());
@@ -202,12 +199,11 @@ final class PositionFinder {
 
     /** Returns false if a larger window must decide. */
     private boolean decide(PartitionState partition, Bounds source, RecordDiff diff, boolean canGrow) {
-        String remedy = "; " + partition.topic().copyAgain();
         if (diff.conflict() != null) {
-            partition.stop(diff.conflict() + remedy);
+            partition.stopAsDiverged(diff.conflict());
         } else if (diff.missingRecord() != null) {
             // Another mirror may have copied the record that supersedes it.
-            partition.suspect(diff.missingRecord() + remedy, context.nowMs(), context.intervalMs());
+            suspectDivergence(partition, diff.missingRecord(), context.intervalMs());
         } else if (diff.equalRecords() == 0 && diff.openKeys() == 0 && canGrow) {
             return false;
         } else {

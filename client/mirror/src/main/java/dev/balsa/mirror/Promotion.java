@@ -54,6 +54,7 @@ final class Promotion {
                 step.run();
             }
         }
+        verification.storeDivergences();
         context.topics().values().stream()
                 .filter(TopicState::isPromoted)
                 .forEach(topic -> findings.add(topic.mirror(), Findings.Action.ALREADY_PROMOTED, -1));
@@ -214,8 +215,10 @@ final class Promotion {
         var audit = new TombstoneAudit(context);
         problems.addAll(Texts.errors("cannot compare ", audit.audit(audit.due())));
         awaitCut();
-        if (comparesAll && problems.isEmpty()) {
-            comparedRecords = verification.compareRecords(partitions());
+        List<PartitionState> whole =
+                context.partitions(each -> comparesAll || each.topic().hasStoredDivergence());
+        if (!whole.isEmpty() && problems.isEmpty()) {
+            comparedRecords = verification.compareRecords(whole);
         }
     }
 

@@ -45,7 +45,7 @@ final class TombstoneAudit {
         var results = new LogComparison(context).compareAll(partitions);
         results.values().forEach((partition, result) -> {
             if (result.difference() != null) {
-                partition.stop(result.difference() + "; " + partition.topic().copyAgain());
+                partition.stopAsDiverged(result.difference());
             } else if (!result.hasCheckedKeys()) {
                 partition.stop(
                         "the copy has lagged by more than delete.retention.ms, and too many keys differ to rule out a missed tombstone; "

@@ -3,6 +3,7 @@ package dev.balsa.mirror;
 import dev.balsa.mirror.Source.Option;
 import dev.balsa.mirror.Source.Topic;
 import dev.balsa.proto.v1.MirrorTopic;
+import dev.balsa.proto.v1.PutMirrorRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,11 +28,29 @@ final class TopicState {
 
     /** Returns the remedy for a copy that cannot continue. */
     String copyAgain() {
-        return "delete the copy with `balsa topic delete " + name() + "`, and the mirror copies it again";
+        return copyAgain(name());
+    }
+
+    static String copyAgain(String topic) {
+        return "delete the copy with `balsa topic delete " + topic + "`, and the mirror copies it again";
+    }
+
+    /** Returns a request that changes nothing, to which the caller adds its change. */
+    static PutMirrorRequest.Builder unchanged(MirrorTopic mirror) {
+        return PutMirrorRequest.newBuilder()
+                .setTopic(mirror.getTopic())
+                .setTopicId(mirror.getTopicId())
+                .setSource(mirror.getLink().getSource())
+                .setPartitions(mirror.getPartitions())
+                .putAllConfigs(mirror.getLink().getCopiedConfigsMap());
     }
 
     void update(MirrorTopic latest) {
         mirror = latest;
+        if (isPromoted()) {
+            // If a forced recovery loses the promotion, the copy may have the records of clients.
+            partitions.forEach(PartitionState::reset);
+        }
         while (partitions.size() < latest.getPartitions()) {
             partitions.add(new PartitionState(this, partitions.size(), tuning));
         }
@@ -59,6 +78,11 @@ final class TopicState {
 
     boolean isPromoted() {
         return mirror.getLink().getPromotedAtMs() != 0;
+    }
+
+    /** Returns whether an earlier verification or promotion has found different records. */
+    boolean hasStoredDivergence() {
+        return !mirror.getLink().getDivergence().isEmpty();
     }
 
     boolean isActive() {

@@ -33,6 +33,8 @@ public record TopicStatus(
         COPYING,
         WAITING,
         STOPPED,
+        /** A verification or promotion has found different records. A mirror may still be copying new ones. */
+        DIVERGED,
         NOT_RUNNING,
         PROMOTED,
         SOURCE_WRITTEN
@@ -54,10 +56,14 @@ public record TopicStatus(
             }
         }
         List<String> details = new ArrayList<>(Texts.byCause(causes));
+        if (!mirror.getLink().getDivergence().isEmpty()) {
+            details.add(mirror.getLink().getDivergence() + "; " + TopicState.copyAgain(mirror.getTopic())
+                    + ", or repeat `balsa mirror verify` once the source has deleted those records");
+        }
         if (!mirror.getReport().getWarning().isEmpty()) {
             details.add(mirror.getReport().getWarning());
         }
-        if (state == State.NOT_RUNNING) {
+        if (state == State.NOT_RUNNING || (state == State.DIVERGED && !isRunning(mirror))) {
             details.add("no mirror has reported lately; start `balsa mirror run`");
         }
         return new TopicStatus(
@@ -81,10 +87,16 @@ public record TopicStatus(
                     : State.PROMOTED;
         } else if (states.contains(MirrorState.MIRROR_STATE_STOPPED)) {
             return State.STOPPED;
-        } else if (!mirror.hasReport() || mirror.getReportAgeMs() >= MAX_REPORT_AGE_MS) {
+        } else if (!mirror.getLink().getDivergence().isEmpty()) {
+            return State.DIVERGED;
+        } else if (!isRunning(mirror)) {
             return State.NOT_RUNNING;
         }
         return states.contains(MirrorState.MIRROR_STATE_WAITING) ? State.WAITING : State.COPYING;
+    }
+
+    private static boolean isRunning(MirrorTopic mirror) {
+        return mirror.hasReport() && mirror.getReportAgeMs() < MAX_REPORT_AGE_MS;
     }
 
     /** Returns -1 unless every partition's lag is known. */

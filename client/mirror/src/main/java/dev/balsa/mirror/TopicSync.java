@@ -94,6 +94,8 @@ final class TopicSync {
             }
             if (topic.isPromoted()) {
                 promoted.add(topic.name());
+            } else {
+                promoted.remove(topic.name());
             }
         }
         promoted.retainAll(names);

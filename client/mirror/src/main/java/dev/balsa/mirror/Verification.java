@@ -5,6 +5,8 @@ import dev.balsa.mirror.GroupPositions.Stored;
 import dev.balsa.mirror.Source.Bounds;
 import dev.balsa.mirror.Source.Group;
 import dev.balsa.mirror.Source.Position;
+import dev.balsa.proto.v1.ListMirrorsRequest;
+import dev.balsa.proto.v1.MirrorServiceGrpc;
 import dev.balsa.proto.v1.MirrorTopic;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,8 +20,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Compares both sides, and changes neither. The source may be written meanwhile: the copy must reach what the source
- * had at the start, and gets time for that as long as it advances.
+ * Compares both sides, and changes nothing but the divergence in the copy's metadata. The source may be written
+ * meanwhile: the copy must reach what the source had at the start, and gets time for that as long as it advances.
  */
 final class Verification {
     private final MirrorContext context;
@@ -53,6 +55,12 @@ final class Verification {
                 .flatMap(List::stream)
                 .toList());
         long records = compareRecords(partitions);
+        storeDivergences();
+        if (findings.problems().isEmpty()) {
+            context.activeTopics().stream()
+                    .filter(TopicState::hasStoredDivergence)
+                    .forEach(topic -> store(topic, ""));
+        }
         for (TopicState topic : context.topics().values()) {
             findings.add(
                     topic.mirror(),
@@ -198,6 +206,7 @@ final class Verification {
         findings.problems().addAll(Texts.errors("cannot compare ", results.errors()));
         results.values().forEach((partition, result) -> {
             if (result.difference() != null) {
+                partition.stopAsDiverged(result.difference());
                 findings.problems()
                         .add(partition + ": " + result.difference() + "; "
                                 + partition.topic().copyAgain());
@@ -210,5 +219,29 @@ final class Verification {
         return results.values().values().stream()
                 .mapToLong(LogComparison.Result::equalRecords)
                 .sum();
+    }
+
+    /** Makes the differences known to health. A running mirror compares only the last records, and may miss them. */
+    void storeDivergences() {
+        for (TopicState topic : context.activeTopics()) {
+            topic.partitions().stream()
+                    .filter(partition -> partition.divergence() != null)
+                    .findFirst()
+                    .ifPresent(partition -> store(topic, partition + ": " + partition.divergence()));
+        }
+    }
+
+    private void store(TopicState topic, String divergence) {
+        try {
+            // The request repeats the copied options, which may have changed during a long comparison.
+            MirrorTopic latest = context.copy()
+                    .mirrors(ListMirrorsRequest.newBuilder().addTopics(topic.name()))
+                    .getOrDefault(topic.name(), topic.mirror());
+            var request =
+                    TopicState.unchanged(latest).setTopicId(topic.copyId()).setDivergence(divergence);
+            context.copy().call(MirrorServiceGrpc.getPutMirrorMethod(), request.build());
+        } catch (MirrorException e) {
+            findings.notes().add("health does not show this result for topic " + topic.name() + ": " + e.getMessage());
+        }
     }
 }

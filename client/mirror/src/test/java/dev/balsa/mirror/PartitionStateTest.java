@@ -45,11 +45,12 @@ class PartitionStateTest {
 
     @Test
     void onlyAnUninterruptedSuspicionStops() {
-        partition.suspect("short", 0, 100);
+        assertFalse(partition.suspect("short", 0, 100));
         partition.fail(MirrorException.unavailable("down"), 50);
-        partition.suspect("short", 100, 100);
+        assertFalse(partition.suspect("short", 100, 100));
         assertEquals(MIRROR_STATE_WAITING, partition.report(100).getState());
-        partition.suspect("short", 200, 100);
+        assertTrue(partition.suspect("short", 200, 100));
+        partition.stopAsDiverged("short");
         positionAt(10);
         assertEquals(MIRROR_STATE_STOPPED, partition.report(200).getState());
         assertFalse(partition.isPositioned());

@@ -3,12 +3,22 @@
 /** As in the brokers' health check. */
 const REPORT_TIMEOUT_MS = 30_000;
 /** The most urgent first. */
-const STATES = ['STOPPED', 'SOURCE_WRITTEN', 'NOT_RUNNING', 'WAITING', 'UNKNOWN', 'INCOMPLETE', 'COPYING', 'PROMOTED'];
+const STATES = [
+  'STOPPED',
+  'DIVERGED',
+  'SOURCE_WRITTEN',
+  'NOT_RUNNING',
+  'WAITING',
+  'UNKNOWN',
+  'INCOMPLETE',
+  'COPYING',
+  'PROMOTED',
+];
 const UNREPORTED = { state: 'UNKNOWN', endOffset: -1, sourceEndOffset: -1, detail: '' };
 
 export const byUrgency = (a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state);
 
-/** A topic has the `state` and `cause` of its most urgent partition. An unknown `lag` or `reportAgeMs` is null. */
+/** A topic has the `state` and `cause` of its most urgent problem. An unknown `lag` or `reportAgeMs` is null. */
 export function describeMirror({ topic, partitions: length, link, report, reportAgeMs }) {
   const isPromoted = link.promotedAtMs > 0;
   const isRecent = reportAgeMs < REPORT_TIMEOUT_MS;
@@ -33,9 +43,11 @@ export function describeMirror({ topic, partitions: length, link, report, report
       lag: hasLag ? Math.max(0, sourceEndOffset - endOffset) : null,
     };
   }).sort(byUrgency);
-  const warning = isPromoted ? '' : (report?.warning ?? '');
-  const { state, cause } =
-    warning && partitions[0].state === 'COPYING' ? { state: 'INCOMPLETE', cause: warning } : partitions[0];
+  const problems = [
+    { state: 'DIVERGED', cause: link.divergence && `${link.divergence}; see \`balsa mirror status\`` },
+    { state: 'INCOMPLETE', cause: report?.warning },
+  ].filter(({ cause }) => cause && !isPromoted);
+  const [{ state, cause }] = [partitions[0], ...problems].sort(byUrgency);
   return {
     topic,
     sourceClusterId: link.source.clusterId,
@@ -43,7 +55,7 @@ export function describeMirror({ topic, partitions: length, link, report, report
     promotedAtMs: link.promotedAtMs,
     state,
     cause,
-    warning,
+    warning: problems[0]?.cause ?? '',
     lag: partitions.some(({ lag }) => lag === null) ? null : partitions.reduce((sum, { lag }) => sum + lag, 0),
     reportAgeMs: report ? reportAgeMs : null,
     partitions,

@@ -21,6 +21,7 @@ const TONES = {
   INCOMPLETE: 'warn',
   SOURCE_WRITTEN: 'warn',
   STOPPED: 'bad',
+  DIVERGED: 'bad',
   LEADERLESS: 'bad',
   FAILED: 'bad',
 };
