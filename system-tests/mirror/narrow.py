@@ -1,4 +1,4 @@
-"""The mirror copies a backlog, restarts and verifies over links of 2 Mbit/s. Needs root, for a network namespace."""
+"""The mirror copies a backlog, restarts and verifies over slow links. Needs root, for a network namespace."""
 
 import base64
 import ctypes
@@ -16,10 +16,10 @@ def configure(command):
     Program(command.split()[0], *command.split()).finish()
 
 
-def narrow(direction, ports):
+def narrow(direction, ports, rate="2mbit"):
     """The packets from (sport) or to (dport) these ports share one link."""
     configure("tc qdisc add dev lo root handle 1: htb")
-    configure("tc class add dev lo parent 1: classid 1:1 htb rate 2mbit")
+    configure(f"tc class add dev lo parent 1: classid 1:1 htb rate {rate}")
     configure("tc qdisc add dev lo parent 1:1 pfifo limit 40")
     for port in ports:
         configure(f"tc filter add dev lo parent 1: protocol ip u32 match ip {direction} {port} 0xffff flowid 1:1")
@@ -60,6 +60,17 @@ def main():
     running.finish(terminate=True)
     widen()
 
+    # It takes 40 s, which is more than the default request timeout of Kafka's consumer.
+    source.create("large", 1)
+    source.send("large-0", [base64.b64encode(random.randbytes(675_000)).decode()])
+    narrow("sport", kafka.ports.values(), "200kbit")
+    mirror_of_large = mirror("run", "--source", kafka.bootstrap, "--topics", "large")
+    await_equal("the number of copied records", lambda: copied(copy, "large"), 1, mirror_of_large)
+    mirror_of_large.finish(terminate=True)
+    mirror("promote", "--source", kafka.bootstrap, "--topics", "large").finish()
+    passed("one large record is copied and compared")
+    widen()
+
     fill(source, "near", records=90)
     narrow("dport", range(PORT, PORT + 3))
     running = mirror("run", "--source", kafka.bootstrap, "--topics", "near")
@@ -67,7 +78,7 @@ def main():
     check(not any("DEADLINE_EXCEEDED" in line for line in running.errors), f"requests timed out{running.tail()}")
     passed("a backlog crosses a slow link to the copy")
     widen()
-    await_copy(source, copy, ["far", "near"], running)
+    await_copy(source, copy, ["far", "large", "near"], running)
 
 
 libraries("bench/kafka")

@@ -54,8 +54,8 @@ public record MirrorHealth(MirrorReports reports) implements HealthCheck {
         return diverged.stream()
                 .findFirst()
                 .map(first -> "the copy of " + names(diverged) + " differs from its source (" + first.divergence()
-                        + "); delete the copy with `balsa topic delete`, and the mirror copies it again, or repeat"
-                        + " `balsa mirror verify` once the source has deleted those records");
+                        + "); delete the copy with `balsa topic delete`, and the mirror copies it again, or run"
+                        + " `balsa mirror verify --topics` for it once both sides have deleted those records");
     }
 
     private static Optional<String> notRunning(List<Status> all) {

@@ -245,12 +245,13 @@ class MirrorFailureTest {
         steps.awaitEqual();
     }
 
-    @Test
-    void lostTailThatOnlyAPromotionFindsReachesHealth() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lostTailReachesHealthWithoutARunningMirror(boolean isFoundByPromotion) {
         steps.runUntilEqual().process().kill();
         orders().elect(2);
 
-        assertMentions("lost its tail", steps.promote());
+        assertMentions("lost its tail", isFoundByPromotion ? steps.promote() : steps.problems(Mirror::verify));
         steps.awaitHealth("MIRROR_DIVERGED", "lost its tail");
         assertMentions("ends at offset 2", steps.problems(Mirror::verify));
         steps.awaitHealth("MIRROR_DIVERGED", "lost its tail");

@@ -11,6 +11,9 @@ final class FetchSize {
     static final int MIN_BYTES = 16 << 10;
     static final int MAX_BYTES = 4 << 20;
 
+    /** The timeout of a fetch on a slow link, where no size helps with a large batch. Allows 64 MiB at 2 Mbit/s. */
+    static final int SLOW_TIMEOUT_MS = 300_000;
+
     private static final int GROWTH = 4;
 
     /** With this many full responses in a sample, one of the next larger size still takes less than a sample. */

@@ -68,6 +68,9 @@ final class KafkaReader implements Source.Reader {
                 4_000,
                 "receive.buffer.bytes",
                 -1));
+        if (fetchBytes < FetchSize.MAX_BYTES) {
+            options.put("request.timeout.ms", FetchSize.SLOW_TIMEOUT_MS);
+        }
         options.putAll(client);
         options.keySet().removeIf(name -> name.startsWith("group."));
         options.putAll(Map.of(

@@ -212,6 +212,11 @@ public final class KafkaSource implements Source, AutoCloseable {
     }
 
     @Override
+    public boolean hasSlowLink() {
+        return fetchSize.bytes() < FetchSize.MAX_BYTES;
+    }
+
+    @Override
     public List<Group> groups() {
         return new KafkaGroups(admin(), calls).list();
     }

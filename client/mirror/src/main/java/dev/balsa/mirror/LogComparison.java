@@ -197,7 +197,7 @@ final class LogComparison {
 
     /** Waits for records, and then buffers those that have arrived too. */
     private void readSource(Source.Reader reader, Map<TopicPartition, Scan> open) {
-        long deadlineMs = context.nowMs() + context.stallMs();
+        long startMs = context.nowMs();
         long bytes = 0;
         while (bytes < MAX_BUFFERED_BYTES) {
             context.tasks().checkRunning();
@@ -208,8 +208,9 @@ final class LogComparison {
             chunks.errors().forEach((name, error) -> Objects.requireNonNull(open.get(name)).error = error);
             if (!chunks.errors().isEmpty() || (chunks.values().isEmpty() && bytes > 0)) {
                 return;
-            } else if (bytes == 0 && context.nowMs() >= deadlineMs) {
-                throw MirrorException.unavailable("the source returns no records; check the partition's leader there");
+            } else if (bytes == 0 && context.nowMs() - startMs >= context.readTimeoutMs()) {
+                throw MirrorException.unavailable(
+                        "the source returns no records; check the partition's leader there, and the bandwidth to it");
             }
         }
     }

@@ -73,7 +73,9 @@ public final class MirrorAdmin {
                     topic.isPromoted() ? Findings.Action.ALREADY_PROMOTED : Findings.Action.PROMOTED,
                     status.lagOffsets());
             if (topic.hasStoredDivergence()) {
-                findings.notes().add(topic.mirror().getLink().getDivergence());
+                findings.notes()
+                        .add("topic " + topic.name() + " is an exception, and no prefix of its source: "
+                                + topic.mirror().getLink().getDivergence());
             } else if (topic.isActive() && status.state() != TopicStatus.State.COPYING) {
                 findings.notes()
                         .add("topic " + topic.name()

@@ -34,6 +34,11 @@ record MirrorContext(
         return settings.tuning().stallMs();
     }
 
+    /** Returns how long a reader may take for the next batch of the source. */
+    long readTimeoutMs() {
+        return source.hasSlowLink() ? FetchSize.SLOW_TIMEOUT_MS : stallMs();
+    }
+
     /** Returns the topics that are not promoted, and that the source still has. */
     List<TopicState> activeTopics() {
         return topics.values().stream().filter(TopicState::isActive).toList();

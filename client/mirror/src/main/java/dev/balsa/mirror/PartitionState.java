@@ -204,6 +204,12 @@ final class PartitionState implements Comparable<PartitionState> {
                 + topic.name() + "`");
     }
 
+    /** Describes a source that ends before the copy. */
+    String lostTail() {
+        return "the logs have diverged: the source has lost its tail, and ends at offset " + source.endOffset()
+                + " before the copy's " + endOffset;
+    }
+
     /** Returns the difference that this process has found, or null. */
     @Nullable
     String divergence() {

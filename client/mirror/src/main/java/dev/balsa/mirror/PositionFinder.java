@@ -100,11 +100,7 @@ final class PositionFinder {
         long endOffset = partition.endOffset();
         if (source.endOffset() < endOffset) {
             // A new leader of Kafka may have a lower high watermark until its followers have fetched.
-            suspectDivergence(
-                    partition,
-                    "the logs have diverged: the source has lost its tail, and ends at offset " + source.endOffset()
-                            + " before the copy's " + endOffset,
-                    context.stallMs());
+            suspectDivergence(partition, partition.lostTail(), context.stallMs());
             return false;
         } else if (source.stableOffset() < endOffset) {
             throw MirrorException.unavailable("a transaction is open at offset " + source.stableOffset()

@@ -196,7 +196,7 @@ final class Promotion {
                     .sum();
             advancedAtMs = total == lastTotal ? advancedAtMs : context.nowMs();
             lastTotal = total;
-            if (!canAdvance || context.nowMs() - advancedAtMs >= 2 * context.stallMs()) {
+            if (!canAdvance || context.nowMs() - advancedAtMs >= context.stallMs() + context.readTimeoutMs()) {
                 problems.addAll(Texts.byCause(behind));
                 return;
             }

@@ -82,6 +82,11 @@ public interface Source {
     /** Opens a reader, which fails if it finds itself connected to another cluster. */
     Reader newReader(String clusterId);
 
+    /** Returns whether readers have found the link so slow that one large batch may take minutes. */
+    default boolean hasSlowLink() {
+        return false;
+    }
+
     /** Fails if a coordinator is unavailable. */
     List<Group> groups();
 

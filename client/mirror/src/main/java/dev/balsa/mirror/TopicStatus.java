@@ -58,7 +58,7 @@ public record TopicStatus(
         List<String> details = new ArrayList<>(Texts.byCause(causes));
         if (!mirror.getLink().getDivergence().isEmpty()) {
             details.add(mirror.getLink().getDivergence() + "; " + TopicState.copyAgain(mirror.getTopic())
-                    + ", or repeat `balsa mirror verify` once the source has deleted those records");
+                    + ", or verify this topic again once both sides have deleted those records");
         }
         if (!mirror.getReport().getWarning().isEmpty()) {
             details.add(mirror.getReport().getWarning());

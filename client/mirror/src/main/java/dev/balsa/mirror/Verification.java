@@ -54,6 +54,9 @@ final class Verification {
                         compareGroups(positions, groups, sourceBefore, copyBefore))
                 .flatMap(List::stream)
                 .toList());
+        // The wait above has ruled out a high watermark that only stepped back after an election.
+        context.partitions(each -> each.source().endOffset() < each.endOffset())
+                .forEach(each -> each.stopAsDiverged(each.lostTail()));
         long records = compareRecords(partitions);
         storeDivergences();
         if (findings.problems().isEmpty()) {
@@ -161,7 +164,10 @@ final class Verification {
             if (partition.topic().isPromoted()) {
                 Optional.ofNullable(Reporter.sourceWritten(partition, before.endOffset()))
                         .ifPresent(cause -> differences.add(partition + ": " + cause));
-            } else if (endOffset < before.stableOffset() || endOffset > now.endOffset()) {
+            } else if (endOffset > now.endOffset()) {
+                differences.add(partition + ": " + partition.lostTail() + "; "
+                        + partition.topic().copyAgain());
+            } else if (endOffset < before.stableOffset()) {
                 differences.add(partition + " ends at offset " + before.endOffset() + " at the source, but at "
                         + endOffset + " on the copy");
             } else if (startOffset > now.startOffset()) {
