@@ -34,6 +34,11 @@ final class ObjectFaults {
         this.random = world.random("object-faults");
     }
 
+    /** Whether the store has defects, for which the cluster may rightly be unhealthy. */
+    boolean isActive() {
+        return !queue.isEmpty();
+    }
+
     void run(PlannedFault planned, Runnable done) {
         queue.add(() -> begin(planned, () -> {
             queue.remove();

@@ -18,6 +18,7 @@ import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -33,6 +34,8 @@ final class SimulatedAdmin extends RawClient {
     private final List<Waiter> waiters = new ArrayList<>();
 
     private boolean isRecovering;
+    private BooleanSupplier isFaultActive = () -> false;
+    private long earliestDeadlineMs;
     private Runnable healthListener = () -> {};
     private Consumer<ClusterProblem> problemListener = _ -> {};
 
@@ -48,6 +51,11 @@ final class SimulatedAdmin extends RawClient {
      */
     void whenHealthy(boolean clearsQuarantine, Runnable then) {
         waiters.add(new Waiter(clearsQuarantine, deadlineMs(), then));
+    }
+
+    /** Lets the timeout of a wait for health count from the end of a fault that has a timeout of its own. */
+    void extendWaitsWhile(BooleanSupplier isFaultActive) {
+        this.isFaultActive = isFaultActive;
     }
 
     /** Whether a wait for health has used up half of its time. */
@@ -184,7 +192,11 @@ final class SimulatedAdmin extends RawClient {
     }
 
     private void keepWaiting(List<Waiter> waiting, Object cause) {
-        waiting.forEach(waiter -> failAfter(waiter.deadlineMs(), "the cluster did not become healthy", cause));
+        if (isFaultActive.getAsBoolean()) {
+            earliestDeadlineMs = deadlineMs();
+        }
+        waiting.forEach(waiter -> failAfter(
+                Math.max(waiter.deadlineMs(), earliestDeadlineMs), "the cluster did not become healthy", cause));
         endIteration();
     }
 

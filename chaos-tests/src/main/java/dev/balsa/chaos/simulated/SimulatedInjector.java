@@ -75,6 +75,7 @@ final class SimulatedInjector {
         this.operator = new SimulatedOperator(context, supervisor, admin);
         this.corruption = new DiskCorruption(world, machines, supervisor, admin);
         this.objectFaults = new ObjectFaults(cluster);
+        admin.extendWaitsWhile(objectFaults::isActive);
     }
 
     /** Starts the brokers on empty disks, with the plan's bootstrap crashes. */
