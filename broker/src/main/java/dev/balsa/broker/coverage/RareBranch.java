@@ -14,6 +14,8 @@ public enum RareBranch {
     PRODUCER_SNAPSHOT_INSTALLED,
     /** A replica has segments but no saved producer state, and derives that from its log. */
     PRODUCER_STATE_REBUILT,
+    /** A replica has no state for the entries before its oldest segment, and replays only the later ones. */
+    PARTITION_STATE_LOST,
     /** A batch is registered with its transaction, but the marker has reached the partition first. */
     MARKER_OVERTAKES_BATCH,
     /** Likewise, for offsets and their group coordinator. */

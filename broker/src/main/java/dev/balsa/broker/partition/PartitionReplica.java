@@ -168,7 +168,8 @@ public final class PartitionReplica implements TransactionParticipant {
                 () -> dependencies.newState(group.id(), settings),
                 dependencies.states(),
                 saver,
-                compaction);
+                compaction,
+                dependencies.branches());
         this.recovery = new ReplicaRecovery(group, log, state, saver, older -> {
             compaction.abandonFetch();
             restore(older);

@@ -69,6 +69,9 @@ public enum Allowance implements Counter {
     /** The backlog of a queue is only required to reach 0. */
     ESTIMATED_BACKLOG("The backlog is an estimate"),
 
+    /** A queue's totals are too low, after a replica has lost the state from before its oldest segment. */
+    RESTARTED_TOTALS("The totals of a queue can be too low"),
+
     /** A last delivery whose lock has expired is repeated with the same count. */
     REPEATED_LAST_DELIVERY("A last delivery is repeated with the same count"),
 

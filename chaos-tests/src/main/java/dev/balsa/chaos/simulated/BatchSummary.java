@@ -26,8 +26,9 @@ public final class BatchSummary {
     public static final int SEEDS_FOR_ALL_BRANCHES = 250;
 
     /** Too few seeds reach these branches for a batch to require them. A scripted scenario asserts each. */
-    private static final List<String> SCRIPTED_BRANCHES =
-            List.of(new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text());
+    private static final List<String> SCRIPTED_BRANCHES = List.of(
+            new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text(),
+            new Reached(RareBranch.PARTITION_STATE_LOST).text());
 
     /** @param seeds the number of seeds that gave the checker something to check */
     public record Checked(long checks, int seeds) {}

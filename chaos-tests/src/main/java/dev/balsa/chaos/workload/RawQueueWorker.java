@@ -67,7 +67,8 @@ final class RawQueueWorker extends RawQueueConsumer {
                 response -> {
                     Queue state = response.getQueues(0);
                     if (state.getUnavailablePartitions() == 0
-                            && state.getCounts().getAccepted() < accepted) {
+                            && state.getCounts().getAccepted() < accepted
+                            && !load.allowsLowTotals()) {
                         report("wrong total: " + state.getCounts().getAccepted() + " records are accepted after "
                                 + accepted + " confirmations");
                     }

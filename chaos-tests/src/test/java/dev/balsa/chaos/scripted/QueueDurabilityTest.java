@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.backup.partition.PartitionCaptures;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.Backup;
@@ -81,6 +82,7 @@ class QueueDurabilityTest {
 
         topic.restartWithoutStateAndSnapshots(1);
         cluster.await("the loss is reported", this::reportsLoss);
+        cluster.assertReached(RareBranch.PARTITION_STATE_LOST);
         // The loss is not forgotten once the incomplete state has been saved.
         cluster.advance(STATE_FLUSH_INTERVAL);
         cluster.kill(1);

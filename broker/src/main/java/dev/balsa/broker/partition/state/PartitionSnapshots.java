@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.state;
 
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
@@ -40,6 +42,7 @@ public final class PartitionSnapshots implements GroupSnapshots {
     private final Supplier<PartitionState> emptyStates;
     private final PartitionStateStore store;
     private final PartitionStateSaver saver;
+    private final RareBranches branches;
     private volatile @Nullable SavedState installed;
 
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
@@ -52,7 +55,9 @@ public final class PartitionSnapshots implements GroupSnapshots {
             Supplier<PartitionState> emptyStates,
             PartitionStateStore store,
             PartitionStateSaver saver,
-            Prefix prefix) {
+            Prefix prefix,
+            RareBranches branches) {
+        this.branches = branches;
         this.saver = saver;
         this.prefix = prefix;
         this.group = group;
@@ -128,6 +133,7 @@ public final class PartitionSnapshots implements GroupSnapshots {
                             + " Producers without a batch after index {} are treated as expired, and the counters of queues restart",
                     group,
                     snapshot.id().index());
+            branches.mark(RareBranch.PARTITION_STATE_LOST);
             state = partition.afterLoss(snapshot);
             store.replace(group, state);
         } else if (staged != null) {
