@@ -279,19 +279,21 @@ def test_fetch_session_follows_seeks_and_assignments(t):
 def test_consumer_passes_the_gaps_of_a_compacted_topic(t):
     topic = t.topic(configs={"cleanup.policy": "compact", "max.compaction.lag.ms": "1", "delete.retention.ms": "0"})
     producer = t.create("producer")
-    producer.write([record(topic, value, key=key) for key, value in [("a", "1"), ("b", "1"), ("a", "2"), ("b", None)]])
+    # The record at the last offset always stays, so another one follows the tombstone.
+    pairs = [("a", "1"), ("b", "1"), ("a", "2"), ("b", None), ("c", "1")]
+    producer.write([record(topic, value, key=key) for key, value in pairs])
     consumer = t.reader(group=t.name)
 
     def offsets_from(offset):
         consumer.records.clear()
         consumer.seek(topic=topic, partition=0, offset=offset)
-        poll_until([consumer], lambda: consumer.position(topic=topic, partition=0) == 4, "the end is reached")
+        poll_until([consumer], lambda: consumer.position(topic=topic, partition=0) == 5, "the end is reached")
         return [each["offset"] for each in consumer.records]
 
-    until(lambda: offsets_from(0) == [2], "one record is left")
-    equal(offsets_from(3), [])
+    until(lambda: offsets_from(0) == [2, 4], "two records are left")
+    equal(offsets_from(3), [4])
     consumer.commit()
-    equal(t.committed(), {0: 4})
+    equal(t.committed(), {0: 5})
     producer.send(records=[record(topic, "no key")])
     equal([result["error"]["reason"] for result in producer.flush()], ["INVALID_RECORD"])
 

@@ -14,6 +14,7 @@ import dev.balsa.chaos.workload.ModelLog;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.mirror.Mirror;
+import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.ImportMirrorOffsetsRequest;
 import dev.balsa.proto.v1.ListMirrorsRequest;
 import dev.balsa.proto.v1.MirrorServiceGrpc;
@@ -26,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -258,6 +260,26 @@ class MirrorFailureTest {
 
         steps.forcePromotion();
         steps.awaitHealth("MIRROR_DIVERGED", "");
+    }
+
+    @Test
+    void recordsOfClientsAfterAPromotionDuringAComparisonAreNoDivergence() {
+        steps.runUntilEqual().process().kill();
+        Command verify = steps.start(Mirror::verify);
+        var offsetFetches = new AtomicInteger();
+        verify.process().loseResponses(request -> {
+            // The second one is the last request before the records are compared.
+            if (request instanceof FetchOffsetsRequest && offsetFetches.incrementAndGet() == 2) {
+                verify.process().pause(10_000);
+            }
+            return -1;
+        });
+        cluster.await("the verification pauses", () -> offsetFetches.get() == 2);
+        steps.forcePromotion();
+        copy.produce("orders", 0, "own");
+        append("d");
+
+        assertEquals("", steps.problems(verify));
     }
 
     /** Leaders take writes without a controller, so this one cannot know better. */

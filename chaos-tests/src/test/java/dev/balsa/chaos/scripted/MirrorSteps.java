@@ -58,7 +58,11 @@ record MirrorSteps(ScriptedCluster cluster, ModelCluster source) implements Auto
     }
 
     String problems(Function<Mirror, Findings> command) {
-        return problems(commands().start(command));
+        return problems(start(command));
+    }
+
+    Command start(Function<Mirror, Findings> command) {
+        return commands().start(command);
     }
 
     String promote() {

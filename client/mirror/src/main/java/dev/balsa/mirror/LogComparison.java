@@ -83,7 +83,7 @@ final class LogComparison {
         for (int attempt = 0; attempt < 2 && !remaining.isEmpty(); attempt++) {
             remaining.forEach(partition -> results.values().remove(partition));
             results.errors().clear();
-            Map<Boolean, List<Scan>> scans = wholeRanges(remaining, results.errors()).stream()
+            Map<Boolean, List<Scan>> scans = wholeRanges(remaining, attempt > 0, results.errors()).stream()
                     .collect(Collectors.partitioningBy(
                             scan -> scan.partition.topic().isCompacted()
                                     && scan.endOffset - scan.readOffset > RecordDiff.MAX_KEYS / partitions.size()));
@@ -99,8 +99,31 @@ final class LogComparison {
         return results;
     }
 
-    private List<Scan> wholeRanges(List<PartitionState> partitions, Map<PartitionState, MirrorException> errors) {
+    /** A topic that is still a mirror had no client's records before the ends that were read earlier. */
+    private void findPromotions(List<PartitionState> partitions) {
+        var mirrors = context.copy().mirrors();
+        for (PartitionState partition : partitions) {
+            var mirror = mirrors.get(partition.topic().name());
+            if (mirror != null
+                    && mirror.getTopicId().equals(partition.topic().copyId())
+                    && mirror.getLink().getPromotedAtMs() != 0) {
+                partition.topic().update(mirror);
+            }
+        }
+    }
+
+    /** @param isFinal whether a difference in these ranges is reported */
+    private List<Scan> wholeRanges(
+            List<PartitionState> partitions, boolean isFinal, Map<PartitionState, MirrorException> errors) {
         var ends = context.copy().endOffsets(partitions);
+        if (isFinal) {
+            try {
+                findPromotions(partitions);
+            } catch (MirrorException e) {
+                partitions.forEach(partition -> errors.put(partition, e));
+                return List.of();
+            }
+        }
         var starts = context.copy().startOffsets(partitions);
         var source = context.sourceBounds(partitions);
         List<Scan> scans = new ArrayList<>();
