@@ -9,16 +9,19 @@ import dev.balsa.chaos.workload.TopicChurn;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@link MembershipChurn} in a simulated cluster, which must come to rest afterwards. */
 final class MembershipWorkload implements Workload {
     private final SimulatedCluster cluster;
     private final Clients clients;
+    private final BooleanSupplier suspendsMoves;
     private @Nullable MembershipChurn churn;
 
-    MembershipWorkload(SimulatedCluster cluster) {
+    MembershipWorkload(SimulatedCluster cluster, BooleanSupplier suspendsMoves) {
         this.cluster = cluster;
+        this.suspendsMoves = suspendsMoves;
         this.clients = new Clients(cluster.context());
         cluster.machines().forEach(SimulatedMachine::enableMembershipChanges);
     }
@@ -27,6 +30,7 @@ final class MembershipWorkload implements Workload {
     public void start() {
         churn = clients.start(process -> new MembershipChurn(process, cluster.main(), true), 10, 500)
                 .get();
+        churn.suspendWhile(suspendsMoves);
     }
 
     @Override

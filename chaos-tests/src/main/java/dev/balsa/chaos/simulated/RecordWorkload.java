@@ -27,21 +27,17 @@ final class RecordWorkload implements Workload {
     private final SimulatedCluster cluster;
     private final Topics topics;
     private final Clients clients;
-    private BooleanSupplier suspendsMoves = () -> false;
+    private final BooleanSupplier suspendsMoves;
 
-    RecordWorkload(SimulatedCluster cluster, Topics topics) {
+    RecordWorkload(SimulatedCluster cluster, Topics topics, BooleanSupplier suspendsMoves) {
         this.cluster = cluster;
         this.topics = topics;
+        this.suspendsMoves = suspendsMoves;
         this.clients = new Clients(cluster.context());
         if (cluster.has(Feature.FOLLOWER_READS)) {
             cluster.machines()
                     .forEach(machine -> machine.addOptions(Map.of("broker.rack", SessionReader.rackOf(machine.id()))));
         }
-    }
-
-    /** A cluster is not healthy while a new replica catches up, so continuous moves can keep it from ever being so. */
-    void suspendMovesWhile(BooleanSupplier condition) {
-        suspendsMoves = condition;
     }
 
     /** Returns the topics whose records the history lists. */
@@ -75,7 +71,7 @@ final class RecordWorkload implements Workload {
                     use.name(),
                     process -> {
                         if (use.features().contains(Feature.MOVES)) {
-                            process.skipIterationsWhile(() -> suspendsMoves.getAsBoolean());
+                            process.skipIterationsWhile(suspendsMoves);
                         }
                         return factory.apply(process);
                     },

@@ -109,8 +109,7 @@ public final class SimulatedRun {
         admin = new SimulatedAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
         watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(features));
-        Workloads drawn = Workloads.of(cluster, backups);
-        drawn.records().suspendMovesWhile(admin::hasWaitedLong);
+        Workloads drawn = Workloads.of(cluster, backups, admin::hasWaitedLong);
         injector = new SimulatedInjector(cluster, watcher, drawn, admin);
         ServiceOracle services = new ServiceOracle(cluster, injector);
         admin.onHealthy(services::onHealthy);

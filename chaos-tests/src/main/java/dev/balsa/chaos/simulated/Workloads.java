@@ -9,6 +9,7 @@ import dev.balsa.chaos.workload.Topics;
 import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,10 +20,14 @@ import org.jspecify.annotations.Nullable;
 record Workloads(RecordWorkload records, List<Workload> all) {
     private static final int IDLE_PARTITIONS = 6;
 
-    /** @param backups null unless the seed takes backups */
-    static Workloads of(SimulatedCluster cluster, @Nullable BackupLoad backups) {
+    /**
+     * @param backups null unless the seed takes backups
+     * @param suspendsMoves whether to start no replica move now. A cluster is not healthy while a new replica catches
+     *     up, so continuous moves can keep it from ever being so.
+     */
+    static Workloads of(SimulatedCluster cluster, @Nullable BackupLoad backups, BooleanSupplier suspendsMoves) {
         Topics topics = topics(cluster);
-        RecordWorkload records = new RecordWorkload(cluster, topics);
+        RecordWorkload records = new RecordWorkload(cluster, topics, suspendsMoves);
         RetentionWorkload retention =
                 RetentionWorkload.isIn(cluster.features()) ? new RetentionWorkload(cluster) : null;
         QueueWorkload queues = cluster.has(Feature.QUEUES) ? new QueueWorkload(cluster, topics.queues()) : null;
@@ -32,7 +37,7 @@ record Workloads(RecordWorkload records, List<Workload> all) {
             all.addFirst(new KafkaWorkload(cluster, records));
         }
         if (cluster.has(Feature.MEMBERSHIP)) {
-            all.add(new MembershipWorkload(cluster));
+            all.add(new MembershipWorkload(cluster, suspendsMoves));
         }
         if (cluster.has(Feature.CLASSIC_GROUPS)) {
             all.add(new ClassicGroupWorkload(cluster));

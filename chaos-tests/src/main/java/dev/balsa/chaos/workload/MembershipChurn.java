@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.RemoveControllerRequest;
 import dev.balsa.proto.v1.UndrainBrokerRequest;
 import io.grpc.MethodDescriptor;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Drains brokers, replaces controllers, changes the replication factor, and starts and cancels throttled rebalances. It
@@ -25,6 +26,7 @@ public final class MembershipChurn extends TopicClient {
     private static final int REDUNDANCY = 3;
 
     private final boolean decommissions;
+    private BooleanSupplier isSuspended = () -> false;
     private boolean isFinishing;
     private boolean isSettled;
     private boolean hasEndedDrains;
@@ -33,6 +35,14 @@ public final class MembershipChurn extends TopicClient {
     public MembershipChurn(ClientProcess process, WorkloadContext context, boolean decommissions) {
         super(process, context);
         this.decommissions = decommissions;
+    }
+
+    /**
+     * While the condition holds, starts no random change and lifts the throttle, as an operator does who waits for a
+     * healthy cluster. At the lowest throttle, copying the backlog of a busy topic takes minutes.
+     */
+    public void suspendWhile(BooleanSupplier condition) {
+        isSuspended = condition;
     }
 
     /** From now on, only ends drains and watches the cluster complete the other changes. */
@@ -70,7 +80,9 @@ public final class MembershipChurn extends TopicClient {
         List<Integer> controllers = status.getControllersList();
         if (status.getDrainedBrokersCount() > 0 && (isFinishing || random.chance(0.3))) {
             undrain(status.getDrainedBrokers(0));
-        } else if (isFinishing) {
+        } else if (isSuspended.getAsBoolean() && status.getThrottleBytesPerSecond() > 0) {
+            rebalance(0);
+        } else if (isFinishing || isSuspended.getAsBoolean()) {
             endIteration();
         } else if (controllers.size() > REDUNDANCY) {
             // A function of the list, so that a retry after an unknown outcome does not remove a second controller.
@@ -93,13 +105,7 @@ public final class MembershipChurn extends TopicClient {
                         "drain broker " + broker,
                         MembershipServiceGrpc.getDrainBrokerMethod(),
                         DrainBrokerRequest.newBuilder().setBrokerId(broker).build());
-            case 1 ->
-                send(
-                        "rebalance",
-                        MembershipServiceGrpc.getRebalanceMethod(),
-                        RebalanceRequest.newBuilder()
-                                .setThrottleBytesPerSecond(throttle)
-                                .build());
+            case 1 -> rebalance(throttle);
             case 2 ->
                 send(
                         "cancel moves",
@@ -136,6 +142,15 @@ public final class MembershipChurn extends TopicClient {
                 }
             }
         }
+    }
+
+    private void rebalance(long throttle) {
+        send(
+                "rebalance",
+                MembershipServiceGrpc.getRebalanceMethod(),
+                RebalanceRequest.newBuilder()
+                        .setThrottleBytesPerSecond(throttle)
+                        .build());
     }
 
     private void undrain(int broker) {
