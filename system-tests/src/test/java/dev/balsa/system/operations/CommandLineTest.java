@@ -80,6 +80,7 @@ class CommandLineTest {
             groupsAndTransactions();
             queues();
             backups();
+            mirror();
             administration();
             oneBroker();
             membership();
@@ -225,6 +226,43 @@ class CommandLineTest {
         assertEquals(ExitCode.USAGE, run("backup delete " + id).exitCode());
         json("backup delete " + id + " --yes");
         assertEquals(ExitCode.NOT_FOUND, run("backup verify " + id).exitCode());
+    }
+
+    private void mirror() throws Exception {
+        try (ProcessCluster source = ProcessCluster.in(home.resolve("source").toAbsolutePath(), 1, List.of())) {
+            source.up();
+            source.balsa("topic", "create", "moved", "-p", "1").expectSuccess();
+            source.balsa("produce", "moved", "-f", file("1\n2\n").toString()).expectSuccess();
+            String from = " --source " + source.kafkaBootstrap();
+            contains(json("mirror plan" + from), "\"topic\":\"moved\",\"partitions\":1,\"action\":\"CREATE\"");
+            runMirrorUntilCopied(from);
+            assertEquals("2", field(json("mirror verify" + from), "compared_records"));
+            contains(json("mirror promote" + from), "\"action\":\"PROMOTED\"");
+            contains(json("mirror status"), "\"promoted_end_offsets\":[2]");
+            json("topic delete moved --yes");
+        }
+    }
+
+    /** A running mirror has no result, so all that it prints belongs on standard error. */
+    private void runMirrorUntilCopied(String from) throws Exception {
+        List<String> command = ProcessCluster.launcher();
+        command.addAll(List.of(("mirror run -o json --bootstrap " + bootstrap + from).split(" ", -1)));
+        Path output = home.resolve("mirror.out");
+        Path errors = home.resolve("mirror.err");
+        Process mirror = new ProcessBuilder(command)
+                .redirectOutput(output.toFile())
+                .redirectError(errors.toFile())
+                .start();
+        try {
+            await().atMost(TIMEOUT).pollInSameThread().untilAsserted(() -> {
+                contains(json("mirror status"), "\"state\":\"COPYING\",\"lag_offsets\":0,");
+                contains(Files.readString(errors), "moved");
+            });
+        } finally {
+            mirror.destroyForcibly().waitFor();
+        }
+        assertEquals("", Files.readString(output));
+        markTested("mirror run");
     }
 
     private void administration() throws IOException {
