@@ -256,7 +256,7 @@ class CommandLineTest {
         try {
             await().atMost(TIMEOUT).pollInSameThread().untilAsserted(() -> {
                 contains(json("mirror status"), "\"state\":\"COPYING\",\"lag_offsets\":0,");
-                contains(Files.readString(errors), "moved");
+                contains(Files.readString(errors), "copied 2 records");
             });
         } finally {
             mirror.destroyForcibly().waitFor();
