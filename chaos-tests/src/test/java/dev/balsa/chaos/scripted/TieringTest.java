@@ -250,6 +250,8 @@ class TieringTest {
         topic.fillTo(5);
         cluster.eventually(() -> assertEquals(4, topic.replica(3).tiering().remoteSegments()));
         leaveFullFollowerBehind(topic);
+        // The disk stays full whatever the follower deletes. Otherwise it would catch up and apply the release.
+        cluster.broker(3).disk().reportFree(RESERVE_BYTES * 5 / 8);
         topic.alter(NOTHING_LOCAL);
         topic.awaitLocalStart(4);
         assertEquals(0, topic.replica(3).tiering().localStartOffset());
