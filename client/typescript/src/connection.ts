@@ -57,7 +57,6 @@ export class Connection {
   confirmedAt = -Infinity;
   /** The factor for the times after which the connection is given up. */
   timeoutFactor = 1;
-  hasOverdueCall = false;
   /** Since when, on the clock of deadlines, the connection is wanted but not established. */
   connectingSince: number | undefined;
   readonly #endpoint: string;
@@ -85,6 +84,11 @@ export class Connection {
 
   get hasCalls(): boolean {
     return this.#calls.size > 0;
+  }
+
+  /** Whether a call that has not ended was overdue at the last check. */
+  get hasOverdueCall(): boolean {
+    return [...this.#calls].some((call) => call.overdueAt <= this.#checkedAt);
   }
 
   get busy(): boolean {
@@ -126,7 +130,7 @@ export class Connection {
     const bytes = this.#channel?.takeBytesRead() ?? 0;
     if (bytes > 0) [this.heardAt, this.pendingProbe] = [time, undefined];
     let isFlowing = false;
-    this.hasOverdueCall = false;
+    let wasOverdue = false;
     for (const call of this.#calls) {
       const { timeoutMs, deadline, superseded } = call.request;
       // The bytes until the first check include earlier responses.
@@ -142,13 +146,13 @@ export class Connection {
       if (time >= call.timeoutAt || now() >= deadline) {
         this.#abandon(call, new BalsaError('TIMEOUT', `The request to ${this.#endpoint} timed out`));
       } else if (time >= call.overdueAt) {
-        this.hasOverdueCall = true;
+        wasOverdue = true;
         if (call.receiving || !superseded?.(this.#endpoint)) continue;
         this.#abandon(call, new BalsaError('NOT_LEADER', `The leader changed during a request to ${this.#endpoint}`));
       }
     }
     this.#admit();
-    if (this.hasOverdueCall && time - this.heardAt >= OVERDUE_MS) this.probe();
+    if (wasOverdue && time - this.heardAt >= OVERDUE_MS) this.probe();
   }
 
   /** Makes a live broker send something: a response, or the settings of a new connection. */
@@ -181,7 +185,6 @@ export class Connection {
     this.#cancelProbe?.();
     this.#channel?.close(reset);
     this.#channel = this.#cancelProbe = this.pendingProbe = undefined;
-    this.hasOverdueCall = false;
   }
 
   #admit(): void {

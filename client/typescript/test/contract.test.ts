@@ -94,6 +94,23 @@ test('an overdue receive leaves a broker that the others call dead', async (t) =
   await network.within(1_500, receive());
 });
 
+// The abandonment may fall anywhere between two probes.
+for (const overdueMs of [2_000, 2_200, 2_400]) {
+  test(`a broker is used again after a call that it held for ${overdueMs} ms was abandoned`, async (t) => {
+    const network = new Network(t);
+    const receive = await warmUp(network, 'queue');
+    network.isolated.set('a:1', 'hangs');
+    const pending = receive();
+    await network.run(overdueMs);
+    network.leader = NEW_LEADER;
+    await network.within(1_000, pending);
+    network.isolated.clear();
+    network.isolated.set('b:1', 'fails').set('c:1', 'fails');
+    await network.within(1_000, receive());
+    assert.equal(network.sent('Receive').at(-1)!.broker, 'a:1');
+  });
+}
+
 test('a write without idempotence is not abandoned for a new leader', async (t) => {
   const network = new Network(t);
   const send = await warmUp(network, 'producer', { acks: 'leader' });
