@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A fake partition: its leader, log and producer state. Guarded by the cluster's lock. */
 public final class FakePartition {
-    private static final int DEDUPLICATION_WINDOW = 10;
+    /** As on a broker: five requests in flight, with four batches of a partition each. */
+    private static final int DEDUPLICATION_WINDOW = 20;
 
     private record BatchMetadata(int epoch, int baseSequence, int lastSequence, long baseOffset) {}
 
