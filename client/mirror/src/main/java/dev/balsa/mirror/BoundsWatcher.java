@@ -152,7 +152,7 @@ final class BoundsWatcher {
     static String missingStart(PartitionState partition, long copyStartOffset) {
         return partition + ": the records before offset " + copyStartOffset
                 + " are deleted only on the copy; delete them at the source too, or "
-                + partition.topic().copyAgain();
+                + partition.topic().remedy();
     }
 
     /** A partition that retention has overtaken keeps its records. */

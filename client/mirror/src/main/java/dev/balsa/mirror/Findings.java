@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The result of a plan, a verification or a promotion.
@@ -40,6 +41,11 @@ public record Findings(
                 equalRecords,
                 notes.stream().distinct().toList(),
                 problems.stream().distinct().toList());
+    }
+
+    Findings withNote(String note) {
+        List<String> all = Stream.concat(notes.stream(), Stream.of(note)).toList();
+        return new Findings(topics, groups, comparedRecords, all, problems).finish(comparedRecords);
     }
 
     /** The planned or completed action for a topic. */

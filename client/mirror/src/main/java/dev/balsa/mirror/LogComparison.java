@@ -62,10 +62,14 @@ final class LogComparison {
         }
     }
 
-    /** @param difference null if there is none */
+    /**
+     * @param unmatchedKeys the keys that only one side has; after a promotion, they are no proof of a difference
+     * @param difference null if there is none
+     */
     record Result(
             long equalRecords,
             boolean hasCheckedKeys,
+            int unmatchedKeys,
             @Nullable String difference) {}
 
     private final MirrorContext context;
@@ -104,9 +108,7 @@ final class LogComparison {
         var mirrors = context.copy().mirrors();
         for (PartitionState partition : partitions) {
             var mirror = mirrors.get(partition.topic().name());
-            if (mirror != null
-                    && mirror.getTopicId().equals(partition.topic().copyId())
-                    && mirror.getLink().getPromotedAtMs() != 0) {
+            if (mirror != null && partition.topic().isPromotedIn(mirror)) {
                 partition.topic().update(mirror);
             }
         }
@@ -158,7 +160,9 @@ final class LogComparison {
                 results.errors().put(scan.partition, scan.error);
             } else {
                 results.values()
-                        .put(scan.partition, new Result(diff.equalRecords(), diff.hasCheckedKeys(), difference));
+                        .put(
+                                scan.partition,
+                                new Result(diff.equalRecords(), diff.hasCheckedKeys(), diff.openKeys(), difference));
             }
         }
     }

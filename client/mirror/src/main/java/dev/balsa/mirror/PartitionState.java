@@ -199,7 +199,7 @@ final class PartitionState implements Comparable<PartitionState> {
     void stopAsDiverged(String difference) {
         divergence = difference;
         // A forced recovery of the copy can lose a promotion, after which the further records are those of clients.
-        stop(difference + "; " + topic.copyAgain()
+        stop(difference + "; " + topic.remedy()
                 + ", or if applications write to the copy, keep it with `balsa mirror promote --force --topics "
                 + topic.name() + "`");
     }

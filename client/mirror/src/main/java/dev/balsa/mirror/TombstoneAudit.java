@@ -49,7 +49,7 @@ final class TombstoneAudit {
             } else if (!result.hasCheckedKeys()) {
                 partition.stop(
                         "the copy has lagged by more than delete.retention.ms, and too many keys differ to rule out a missed tombstone; "
-                                + partition.topic().copyAgain());
+                                + partition.topic().remedy());
             } else {
                 partition.horizon().onAuditPassed();
             }

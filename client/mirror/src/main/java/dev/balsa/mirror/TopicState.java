@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class TopicState {
     private final MirrorSettings.Tuning tuning;
     private final List<PartitionState> partitions = new ArrayList<>();
+    private final boolean wasMirror;
     private MirrorTopic mirror;
     private Map<String, Option> sourceOptions = Map.of();
     private @Nullable String lossCause;
@@ -23,12 +24,15 @@ final class TopicState {
     TopicState(MirrorTopic mirror, MirrorSettings.Tuning tuning) {
         this.tuning = tuning;
         this.mirror = mirror;
+        this.wasMirror = mirror.getLink().getPromotedAtMs() == 0;
         update(mirror);
     }
 
-    /** Returns the remedy for a copy that cannot continue. */
-    String copyAgain() {
-        return copyAgain(name());
+    /** Returns the remedy for a copy that differs from its source or cannot continue. */
+    String remedy() {
+        return isPromoted()
+                ? "keep the topic, which is promoted and may have newer records, and produce to it what it lacks"
+                : copyAgain(name());
     }
 
     static String copyAgain(String topic) {
@@ -80,6 +84,18 @@ final class TopicState {
         return mirror.getLink().getPromotedAtMs() != 0;
     }
 
+    /** Returns whether the topic was not yet promoted when this command first saw it. */
+    boolean wasMirror() {
+        return wasMirror;
+    }
+
+    /** Returns whether the latest metadata, null for a topic that has none, shows this copy as promoted. */
+    boolean isPromotedIn(@Nullable MirrorTopic latest) {
+        return latest != null
+                && latest.getTopicId().equals(copyId())
+                && latest.getLink().getPromotedAtMs() != 0;
+    }
+
     /** Returns whether an earlier verification or promotion has found different records. */
     boolean hasStoredDivergence() {
         return !mirror.getLink().getDivergence().isEmpty();
@@ -99,7 +115,7 @@ final class TopicState {
             return "the topic was deleted at the source; delete the copy too, or keep it with `balsa mirror promote --force --topics "
                     + name() + "`";
         } else if (!found.id().equals(mirror.getLink().getSource().getTopicId())) {
-            return "the topic was deleted and created again at the source; " + copyAgain();
+            return "the topic was deleted and created again at the source; " + remedy();
         }
         return null;
     }

@@ -111,7 +111,8 @@ final class Verification {
         List<String> differences = context.tasks().retry(comparison);
         for (long changedAtMs = context.nowMs();
                 !differences.isEmpty() && context.nowMs() - changedAtMs < context.stallMs(); ) {
-            String first = differences.getFirst();
+            // Omits the remedy, which is wrong if the difference goes away.
+            String first = differences.getFirst().split("; ", 2)[0];
             progress.log(() -> "waiting for the mirror: " + first);
             context.tasks().sleep(context.intervalMs() / 2);
             context.tasks().retryRun(this::discover);
@@ -166,7 +167,7 @@ final class Verification {
                         .ifPresent(cause -> differences.add(partition + ": " + cause));
             } else if (endOffset > now.endOffset()) {
                 differences.add(partition + ": " + partition.lostTail() + "; "
-                        + partition.topic().copyAgain());
+                        + partition.topic().remedy());
             } else if (endOffset < before.stableOffset()) {
                 differences.add(partition + " ends at offset " + before.endOffset() + " at the source, but at "
                         + endOffset + " on the copy");
@@ -215,11 +216,17 @@ final class Verification {
                 partition.stopAsDiverged(result.difference());
                 findings.problems()
                         .add(partition + ": " + result.difference() + "; "
-                                + partition.topic().copyAgain());
+                                + partition.topic().remedy());
             } else if (!result.hasCheckedKeys()) {
                 findings.notes()
                         .add(partition
                                 + ": one side has compacted so many more keys that not all of them were followed");
+            } else if (result.unmatchedKeys() > 0) {
+                findings.notes()
+                        .add(
+                                partition + ": keys whose last mirrored record only one side has: "
+                                        + result.unmatchedKeys()
+                                        + "; the topic is promoted, so this check cannot tell whether its clients have replaced them or the copy differs");
             }
         });
         return results.values().values().stream()
