@@ -2,6 +2,7 @@ package dev.balsa.chaos.scripted;
 
 import static dev.balsa.chaos.scripted.MirrorSteps.assertMentions;
 import static dev.balsa.chaos.workload.ModelLog.record;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,8 +14,11 @@ import dev.balsa.chaos.workload.ModelLog;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.mirror.Findings;
 import dev.balsa.mirror.Mirror;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -35,16 +39,82 @@ class ConcurrentPromotionTest {
     @Test
     void differenceInAPromotedTopicIsReportedWithoutAdviceToDeleteIt() {
         try (var steps = mirrored(Map.of())) {
-            ModelLog log = steps.source().log(ORDERS);
-            log.elect(1);
-            log.append(record("a", "other"));
-            log.skip(1);
-            log.append(record("c", "c"));
+            replaceRecord(steps);
             steps.forcePromotion();
 
             String problems = steps.problems(Mirror::verify);
             assertMentions("the records at offset 1 differ; keep the topic", problems);
             assertFalse(problems.contains("delete"), problems);
+        }
+    }
+
+    @Test
+    void overtakenPromotionStillReportsADifference() {
+        assertReportsDifferenceWhereverOvertaken(mirror -> mirror.promote(true));
+        assertReportsDifferenceWhereverOvertaken(mirror -> mirror.promote(false));
+    }
+
+    private static void assertReportsDifferenceWhereverOvertaken(Function<Mirror, Findings> promotion) {
+        var failures = new AtomicInteger();
+        interruptAtEachRequest(
+                promotion, ConcurrentPromotionTest::replaceRecord, MirrorSteps::forcePromotion, (steps, command) -> {
+                    String problems = steps.problems(command);
+                    // A command that is overtaken early skips the topic, as it does with any promoted one.
+                    if (failures.get() > 0 || !problems.isEmpty()) {
+                        failures.incrementAndGet();
+                        assertMentions("the records at offset 1 differ", problems);
+                    }
+                });
+        // The last request is answered before the other promotion, so one command fails without being overtaken.
+        assertTrue(failures.get() > 1, "only " + failures + " commands have failed");
+    }
+
+    @Test
+    void differenceIsReportedIfTheCheckForAPromotionFails() {
+        var warnings = new AtomicInteger();
+        interruptAtEachRequest(
+                Mirror::verify,
+                ConcurrentPromotionTest::replaceRecord,
+                steps -> List.of(1, 2, 3).forEach(steps.cluster()::kill),
+                (steps, command) -> {
+                    String problems = steps.problems(command);
+                    if (problems.contains("the records at offset 1 differ")
+                            && problems.contains("repeat this command before you delete a topic")) {
+                        warnings.incrementAndGet();
+                    }
+                });
+        assertTrue(warnings.get() > 0, "no command has reported the difference with a warning");
+    }
+
+    @Test
+    void deletionAtTheSourceNeverLeadsToAdviceToDeleteAPromotedTopic() {
+        var deletions = new AtomicInteger();
+        interruptAtEachRequest(
+                Mirror::verify,
+                steps -> {
+                    replaceRecord(steps);
+                    steps.forcePromotion();
+                },
+                steps -> steps.source().deleteTopic("orders"),
+                (steps, command) -> {
+                    String problems = steps.problems(command);
+                    assertFalse(problems.contains("delete the copy"), problems);
+                    deletions.addAndGet(problems.contains("deleted at the source") ? 1 : 0);
+                });
+        assertTrue(deletions.get() > 0, "no command has noticed the deletion");
+    }
+
+    @Test
+    void tailThatOnlyThePromotedCopyHasIsNoted() {
+        try (var steps = mirrored(Map.of())) {
+            steps.source().log(ORDERS).elect(2);
+            steps.forcePromotion();
+
+            Command verify = steps.start(Mirror::verify);
+            assertEquals("", steps.problems(verify));
+            assertMentions(
+                    "orders-0: the source has lost offsets 2 to 3",
+                    String.join("\n", verify.result().resultNow().notes()));
         }
     }
 
@@ -66,40 +136,63 @@ class ConcurrentPromotionTest {
     }
 
     private static void overtakeAtEachRequest(Function<Mirror, Findings> command) {
-        int request = 1;
-        while (overtakeAt(request, command)) {
-            request++;
+        interruptAtEachRequest(
+                command,
+                _ -> {},
+                steps -> {
+                    steps.forcePromotion();
+                    steps.cluster().via(1).produce("orders", 0, "own");
+                    steps.cluster().via(1).commit("readers", "orders", 0, 5);
+                },
+                (steps, overtaken) -> {
+                    assertEquals("", steps.problems(overtaken));
+                    assertEquals(5, steps.cluster().via(1).committed("readers", "orders", 0));
+                });
+    }
+
+    /** Runs the command once for each of its requests, on a new cluster, and pauses it there for the interruption. */
+    private static void interruptAtEachRequest(
+            Function<Mirror, Findings> command,
+            Consumer<MirrorSteps> setUp,
+            Consumer<MirrorSteps> interruption,
+            BiConsumer<MirrorSteps, Command> check) {
+        for (int request = 1; ; request++) {
+            try (var steps = mirrored(Map.of())) {
+                setUp.accept(steps);
+                Command started = steps.start(command);
+                if (!pauseAt(request, steps, started)) {
+                    assertTrue(request > 5, "the command ended before request " + request);
+                    return;
+                }
+                interruption.accept(steps);
+                assertAll("interrupted at request " + request, () -> check.accept(steps, started));
+            }
         }
-        assertTrue(request > 10, "the command ended before request " + request);
     }
 
     /** Returns false if the command sends fewer requests. */
-    private static boolean overtakeAt(int request, Function<Mirror, Findings> command) {
-        try (var steps = mirrored(Map.of())) {
-            Command overtaken = steps.start(command);
-            var requests = new AtomicInteger();
-            overtaken.process().loseResponses(_ -> {
-                if (requests.incrementAndGet() == request) {
-                    overtaken.process().pause(1_000);
-                }
-                return -1;
-            });
-            steps.cluster()
-                    .await(
-                            "the command pauses or exits",
-                            () -> requests.get() >= request
-                                    || overtaken.result().isDone());
-            if (requests.get() < request) {
-                return false;
+    private static boolean pauseAt(int request, MirrorSteps steps, Command command) {
+        var requests = new AtomicInteger();
+        command.process().loseResponses(_ -> {
+            if (requests.incrementAndGet() == request) {
+                command.process().pause(1_000);
             }
-            steps.forcePromotion();
-            steps.cluster().via(1).produce("orders", 0, "own");
-            steps.cluster().via(1).commit("readers", "orders", 0, 5);
+            return -1;
+        });
+        steps.cluster()
+                .await(
+                        "the command pauses or exits",
+                        () -> requests.get() >= request || command.result().isDone());
+        return requests.get() >= request;
+    }
 
-            assertEquals("", steps.problems(overtaken), "overtaken at request " + request);
-            assertEquals(5, steps.cluster().via(1).committed("readers", "orders", 0));
-            return true;
-        }
+    /** Gives the source another record at offset 1, and the same end. */
+    private static void replaceRecord(MirrorSteps steps) {
+        ModelLog log = steps.source().log(ORDERS);
+        log.elect(1);
+        log.append(record("a", "other"));
+        log.skip(1);
+        log.append(record("c", "c"));
     }
 
     /** Copies the offsets 0, 1 and 3 and a group's position, and stops the mirror. */

@@ -48,6 +48,11 @@ public record Findings(
         return new Findings(topics, groups, comparedRecords, all, problems).finish(comparedRecords);
     }
 
+    Findings withProblem(String problem) {
+        List<String> all = Stream.concat(problems.stream(), Stream.of(problem)).toList();
+        return new Findings(topics, groups, comparedRecords, notes, all).finish(comparedRecords);
+    }
+
     /** The planned or completed action for a topic. */
     public enum Action {
         CREATE,

@@ -2,9 +2,10 @@ package dev.balsa.mirror;
 
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The commands that need the source. An instance runs one of them, on a task of its scheduler. Each throws {@link
@@ -49,7 +50,8 @@ public final class Mirror {
 
     /** Compares every record, the bounds, the options and the groups' positions. Stores the result for health. */
     public Findings verify() {
-        return repeatIfPromoted(context -> new Verification(context, new TopicSync(context), Findings.empty()).run());
+        return repeatIfPromoted(
+                (context, _) -> new Verification(context, new TopicSync(context), Findings.empty()).run(), List.of());
     }
 
     /**
@@ -58,40 +60,54 @@ public final class Mirror {
      * @param comparesAll whether to compare every record instead of the last ones
      */
     public Findings promote(boolean comparesAll) {
-        return repeatIfPromoted(context -> new Promotion(context).run(comparesAll));
+        return repeatIfPromoted((context, overtaken) -> new Promotion(context).run(comparesAll, overtaken), List.of());
     }
 
     /**
      * Starts a failed command again if another one has promoted one of its topics meanwhile. The records and commits of
      * that topic's clients look like differences, and the remedy for those would delete them.
+     *
+     * @param overtaken the state in which earlier attempts have left such topics; the command receives it
      */
-    private Findings repeatIfPromoted(Function<MirrorContext, Findings> command) {
+    private Findings repeatIfPromoted(
+            BiFunction<MirrorContext, List<TopicState>, Findings> command, List<TopicState> overtaken) {
         MirrorContext context = contexts.get();
+        List<TopicState> promoted;
         try (var _ = context.tasks()) {
-            Findings findings = command.apply(context);
-            if (findings.problems().isEmpty() || !wasOvertakenByPromotion(context)) {
+            Findings findings = command.apply(context, overtaken);
+            try {
+                promoted = findings.problems().isEmpty() ? List.of() : promotedDuring(context);
+            } catch (MirrorException e) {
+                return findings.withProblem("cannot tell whether another command has promoted topics meanwhile: "
+                        + e.getMessage() + "; repeat this command before you delete a topic");
+            }
+            if (promoted.isEmpty()) {
                 return findings;
             }
         } catch (MirrorException e) {
-            if (e.kind() != MirrorException.Kind.REJECTED || !wasOvertakenByPromotion(context)) {
+            promoted = e.kind() == MirrorException.Kind.REJECTED ? promotedDuring(context) : List.of();
+            if (promoted.isEmpty()) {
                 throw e;
             }
         }
-        return repeatIfPromoted(command)
-                .withNote(
-                        "another command has promoted topics meanwhile, so this one started again; only `balsa mirror verify` compares promoted topics");
+        return repeatIfPromoted(
+                        command,
+                        Stream.concat(overtaken.stream(), promoted.stream()).toList())
+                .withNote("another command has promoted topics meanwhile, so this one started again");
     }
 
-    private boolean wasOvertakenByPromotion(MirrorContext attempt) {
+    private List<TopicState> promotedDuring(MirrorContext attempt) {
         List<TopicState> mirrors =
                 attempt.topics().values().stream().filter(TopicState::wasMirror).toList();
         if (mirrors.isEmpty()) {
-            return false;
+            return List.of();
         }
         MirrorContext context = contexts.get();
         try (var _ = context.tasks()) {
             var latest = context.copy().mirrors();
-            return mirrors.stream().anyMatch(topic -> topic.isPromotedIn(latest.get(topic.name())));
+            return mirrors.stream()
+                    .filter(topic -> topic.isPromotedIn(latest.get(topic.name())))
+                    .toList();
         }
     }
 }

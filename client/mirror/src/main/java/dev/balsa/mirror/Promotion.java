@@ -39,8 +39,10 @@ final class Promotion {
         this.verification = new Verification(context, topics, findings);
     }
 
-    Findings run(boolean comparesAll) {
+    /** @param overtaken the topics that another command has promoted during an earlier attempt, in its state */
+    Findings run(boolean comparesAll, List<TopicState> overtaken) {
         verification.compareTopics();
+        compareOvertaken(comparesAll, overtaken);
         List<Runnable> steps = List.of(
                 this::updateTopics,
                 this::checkSourceIsIdle,
@@ -71,6 +73,17 @@ final class Promotion {
 
     private Map<PartitionState, Bounds> sourceBounds() {
         return context.tasks().retry(() -> context.sourceBounds(partitions()).all());
+    }
+
+    /** The other steps skip promoted topics, and would drop a real difference that the earlier attempt has found. */
+    private void compareOvertaken(boolean comparesAll, List<TopicState> overtaken) {
+        Set<String> names = overtaken.stream()
+                .filter(topic -> comparesAll || topic.partitions().stream().anyMatch(each -> each.divergence() != null))
+                .map(TopicState::name)
+                .collect(Collectors.toSet());
+        comparedRecords += verification.compareRecords(context.allPartitions().stream()
+                .filter(each -> names.contains(each.topic().name()) && each.promotedEndOffset() >= 0)
+                .toList());
     }
 
     private void updateTopics() {
@@ -218,7 +231,7 @@ final class Promotion {
         List<PartitionState> whole =
                 context.partitions(each -> comparesAll || each.topic().hasStoredDivergence());
         if (!whole.isEmpty() && problems.isEmpty()) {
-            comparedRecords = verification.compareRecords(whole);
+            comparedRecords += verification.compareRecords(whole);
         }
     }
 

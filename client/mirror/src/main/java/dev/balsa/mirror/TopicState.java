@@ -111,6 +111,8 @@ final class TopicState {
         if (!clusterId.equals(sourceClusterId())) {
             return "the source's address leads to another cluster, " + clusterId + " instead of " + sourceClusterId()
                     + "; correct --source, or leave the topic out with --exclude-topics";
+        } else if (found == null && isPromoted()) {
+            return "the topic was deleted at the source; keep the copy, which is promoted";
         } else if (found == null) {
             return "the topic was deleted at the source; delete the copy too, or keep it with `balsa mirror promote --force --topics "
                     + name() + "`";

@@ -57,6 +57,12 @@ final class Verification {
         // The wait above has ruled out a high watermark that only stepped back after an election.
         context.partitions(each -> each.source().endOffset() < each.endOffset())
                 .forEach(each -> each.stopAsDiverged(each.lostTail()));
+        partitions.stream()
+                .filter(each -> each.source().endOffset() < each.promotedEndOffset())
+                .forEach(each -> findings.notes()
+                        .add(each + ": the source has lost offsets "
+                                + each.source().endOffset() + " to " + (each.promotedEndOffset() - 1)
+                                + ", so only the promoted copy has them"));
         long records = compareRecords(partitions);
         storeDivergences();
         if (findings.problems().isEmpty()) {
