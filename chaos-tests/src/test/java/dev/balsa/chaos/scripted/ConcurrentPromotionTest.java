@@ -65,7 +65,7 @@ class ConcurrentPromotionTest {
                         assertMentions("the records at offset 1 differ", problems);
                     }
                 });
-        // The last request is answered before the other promotion, so one command fails without being overtaken.
+        // One command fails without being overtaken: its last response precedes the other promotion.
         assertTrue(failures.get() > 1, "only " + failures + " commands have failed");
     }
 
