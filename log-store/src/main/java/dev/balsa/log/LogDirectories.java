@@ -1,5 +1,6 @@
 package dev.balsa.log;
 
+import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.schedule.BackgroundScheduler;
@@ -34,13 +35,22 @@ import org.jspecify.annotations.Nullable;
 public final class LogDirectories implements LogStore {
     private final List<JournaledLogStore> stores;
     private final BackgroundScheduler scheduler;
+    private final KeptLogs keptLogs;
     private final Object placementLock = new Object();
 
     /** @param stores the one with the metadata group first */
-    LogDirectories(List<JournaledLogStore> stores, BackgroundScheduler scheduler) throws IOException {
+    LogDirectories(FileIo io, List<JournaledLogStore> stores, BackgroundScheduler scheduler) throws IOException {
         this.scheduler = scheduler;
         this.stores = List.copyOf(stores);
+        this.keptLogs = new KeptLogs(
+                io,
+                stores.stream().map(LogDirectories::layoutOf).toList(),
+                log -> layoutOf(Objects.requireNonNull(storeOf(log.descriptor().group()), "the log has been dropped")));
         requireDistinct(this.stores);
+    }
+
+    private static StoreLayout layoutOf(JournaledLogStore store) {
+        return new StoreLayout(store.directory());
     }
 
     /**
@@ -64,7 +74,7 @@ public final class LogDirectories implements LogStore {
                         : new IOException(failures.getFirst());
             }
             io.manageColdReads();
-            return new LogDirectories(stores, scheduler);
+            return new LogDirectories(io, stores, scheduler);
         } catch (IOException e) {
             closeAfter(e, stores);
             throw e;
@@ -84,7 +94,7 @@ public final class LogDirectories implements LogStore {
         for (Path directory : directories) {
             stores.add(JournaledLogStore.openManual(io, directory, share, clock, scheduler));
         }
-        return new LogDirectories(stores, scheduler);
+        return new LogDirectories(io, stores, scheduler);
     }
 
     private static void closeAfter(IOException failure, List<JournaledLogStore> stores) {
@@ -153,6 +163,10 @@ public final class LogDirectories implements LogStore {
     /** Applies backpressure so that {@link #heapBytes} stays near this. The settings still bound it. */
     public void limitHeap(long bytes) {
         stores.forEach(store -> store.limitHeap(bytes / stores.size()));
+    }
+
+    public KeptLogs keptLogs() {
+        return keptLogs;
     }
 
     /** The scheduler for all background work of this broker. */

@@ -61,7 +61,7 @@ class LogDirectoriesTest {
         for (Path path : ALL) {
             stores.add(JournaledLogStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos));
         }
-        LogDirectories opened = new LogDirectories(stores, new BackgroundScheduler(() -> nowNanos));
+        LogDirectories opened = new LogDirectories(disk, stores, new BackgroundScheduler(() -> nowNanos));
         open = opened;
         return opened;
     }

@@ -38,6 +38,15 @@ public final class Check {
 
     /** Returns the exception for a failed check whose values are not all numbers. */
     public static InvariantViolation violation(String message, Object... values) {
+        return new InvariantViolation(format(message, values), false);
+    }
+
+    /** Returns the exception for a leader whose log contradicts an entry that this replica has committed. */
+    public static InvariantViolation divergence(String message, Object... values) {
+        return new InvariantViolation(format(message, values), true);
+    }
+
+    private static String format(String message, Object... values) {
         StringBuilder text = new StringBuilder(message);
         for (Object value : values) {
             int at = text.indexOf("{}");
@@ -47,6 +56,6 @@ public final class Check {
                 text.replace(at, at + 2, String.valueOf(value));
             }
         }
-        return new InvariantViolation(text.toString());
+        return text.toString();
     }
 }

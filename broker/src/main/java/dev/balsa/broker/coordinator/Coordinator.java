@@ -86,9 +86,9 @@ public abstract class Coordinator {
         return view;
     }
 
-    /** Whether this replica is part of its Raft group's configuration. */
-    public final boolean isMember() {
-        return listener().isMember();
+    /** See {@link RaftGroup#tryRetire}. */
+    final boolean tryRetire() {
+        return group.tryRetire();
     }
 
     /** Whether this replica leads and executes requests. Event loop only. */

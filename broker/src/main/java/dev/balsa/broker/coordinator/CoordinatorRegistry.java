@@ -61,9 +61,9 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
     }
 
     @Override
-    public boolean isMember(RaftGroupId group) {
+    public boolean tryRetire(RaftGroupId group) {
         C coordinator = byGroup.get(group);
-        return coordinator != null && coordinator.isMember();
+        return coordinator == null || coordinator.tryRetire();
     }
 
     @Override

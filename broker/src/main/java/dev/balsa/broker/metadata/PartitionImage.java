@@ -16,9 +16,10 @@ import java.util.stream.Stream;
  * The replica assignment of one partition.
  *
  * @param replicas the initial or last reported voters, preferred leader first
+ * @param origin where {@code replicas} come from
  * @param target broker ids of an ongoing reassignment, otherwise empty
  * @param leaving replicas that a superseded reassignment may have promoted; kept until the leader reports its voters
- * @param assignmentEpoch incremented whenever a reassignment starts or completes; at least 1 after a restore
+ * @param assignmentEpoch incremented whenever a reassignment starts or completes
  * @param truncations the forced recoveries of this partition, at most one per term
  * @param restoreSource the backup from which {@code replicas} build their logs, until a majority has done so
  */
@@ -26,11 +27,21 @@ public record PartitionImage(
         int partition,
         RaftGroupId group,
         List<ReplicaId> replicas,
+        Origin origin,
         List<Integer> target,
         List<ReplicaId> leaving,
         int assignmentEpoch,
         List<LogTruncation> truncations,
         Optional<RestoreSource> restoreSource) {
+    public enum Origin {
+        /** The controller has placed them, and their logs start empty. */
+        CREATED,
+        /** The controller has placed them, and their logs start with a backup. */
+        RESTORED,
+        /** A leader has reported them, so a broker may have lost its replica and have been assigned again. */
+        REPORTED
+    }
+
     public PartitionImage {
         replicas = List.copyOf(replicas);
         target = List.copyOf(target);
@@ -40,32 +51,33 @@ public record PartitionImage(
 
     /** Creates a partition with its initial assignment. */
     public PartitionImage(int partition, RaftGroupId group, List<ReplicaId> replicas) {
-        this(partition, group, replicas, List.of(), List.of(), 0, List.of(), Optional.empty());
+        this(partition, group, replicas, Origin.CREATED, List.of(), List.of(), 0, List.of(), Optional.empty());
     }
 
     public PartitionImage withRestoreSource(RestoreSource source) {
         return new PartitionImage(
-                partition, group, replicas, target, leaving, assignmentEpoch, truncations, Optional.of(source));
+                partition,
+                group,
+                replicas,
+                Origin.RESTORED,
+                target,
+                leaving,
+                assignmentEpoch,
+                truncations,
+                Optional.of(source));
     }
 
-    /** Ends the initial assignment, so that a replica that has not been restored joins without a configuration. */
     PartitionImage withoutRestoreSource() {
-        return restoreSource.isEmpty()
-                ? this
-                : new PartitionImage(
-                        partition,
-                        group,
-                        replicas,
-                        target,
-                        leaving,
-                        Math.max(1, assignmentEpoch),
-                        truncations,
-                        Optional.empty());
+        return new PartitionImage(
+                partition, group, replicas, origin, target, leaving, assignmentEpoch, truncations, Optional.empty());
     }
 
-    /** Whether the replica is a voter that has never been removed: adding it again would have taken further epochs. */
-    public boolean isUnchangedVoter(ReplicaId replica) {
-        return assignmentEpoch == 1 && target.isEmpty() && replicas.contains(replica);
+    /**
+     * Whether the replica is an initial voter that has been assigned ever since. A log that its broker creates now is
+     * then its first, and takes the vote that the initial configuration gives it.
+     */
+    public boolean isInitialVoter(ReplicaId replica) {
+        return origin != Origin.REPORTED && replicas.contains(replica);
     }
 
     /** @param placed the current, target and leaving replicas before this change */
@@ -73,12 +85,20 @@ public record PartitionImage(
         List<ReplicaId> others = new ArrayList<>(placed);
         others.removeAll(replicas);
         return new PartitionImage(
-                partition, group, replicas, brokers, others, assignmentEpoch + 1, truncations, restoreSource);
+                partition, group, replicas, origin, brokers, others, assignmentEpoch + 1, truncations, restoreSource);
     }
 
     PartitionImage withReplicas(List<ReplicaId> voters) {
         return new PartitionImage(
-                partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, truncations, Optional.empty());
+                partition,
+                group,
+                voters,
+                Origin.REPORTED,
+                List.of(),
+                List.of(),
+                assignmentEpoch + 1,
+                truncations,
+                Optional.empty());
     }
 
     PartitionImage withTruncation(LogTruncation truncation) {
@@ -88,7 +108,8 @@ public record PartitionImage(
         List<LogTruncation> all = new ArrayList<>(truncations);
         all.removeIf(known -> known.term() == truncation.term());
         all.add(truncation);
-        return new PartitionImage(partition, group, replicas, target, leaving, assignmentEpoch, all, restoreSource);
+        return new PartitionImage(
+                partition, group, replicas, origin, target, leaving, assignmentEpoch, all, restoreSource);
     }
 
     /** Whether this truncation, or one of the same recovery at a lower offset, is recorded. */
@@ -128,17 +149,19 @@ public record PartitionImage(
      * the voters from the leader, and for a restored one, which gets them with its last entry.
      */
     public Configuration configurationFor(ReplicaId replica) {
-        return assignmentEpoch == 0 && restoreSource.isEmpty() && replicas.contains(replica)
+        return origin == Origin.CREATED && replicas.contains(replica)
                 ? Configuration.ofVoters(replicas)
                 : Configuration.EMPTY;
     }
 
     public static PartitionImage of(PartitionCreated message) {
         StoredObject source = message.getRestoreSource();
+        Origin initial = message.getIsRestored() ? Origin.RESTORED : Origin.CREATED;
         return new PartitionImage(
                 message.getPartition(),
                 new RaftGroupId(message.getGroupId()),
                 Ids.replicas(message.getReplicasList()),
+                message.getHasReportedReplicas() ? Origin.REPORTED : initial,
                 message.getTargetList(),
                 Ids.replicas(message.getLeavingList()),
                 message.getAssignmentEpoch(),
@@ -154,6 +177,8 @@ public record PartitionImage(
                 .setPartition(partition)
                 .setGroupId(group.value())
                 .addAllReplicas(Ids.toMessages(replicas))
+                .setIsRestored(origin == Origin.RESTORED)
+                .setHasReportedReplicas(origin == Origin.REPORTED)
                 .addAllTarget(target)
                 .addAllLeaving(Ids.toMessages(leaving))
                 .setAssignmentEpoch(assignmentEpoch);

@@ -116,7 +116,7 @@ public final class PartitionReplica implements TransactionParticipant {
         this.partition = new PartitionId(descriptor.topic(), descriptor.partition());
         this.dependencies = dependencies;
         this.self = descriptor.self();
-        this.isMember = group.status().configuration().isMember(self);
+        this.isMember = group.status().isMember();
         this.settings = settings;
         this.leadership = new PartitionLeadership(partition);
         this.state = state;
@@ -231,6 +231,11 @@ public final class PartitionReplica implements TransactionParticipant {
     /** Whether the latest locally committed configuration includes this replica. */
     public boolean isMember() {
         return isMember;
+    }
+
+    /** See {@link RaftGroup#tryRetire}. */
+    public boolean tryRetire() {
+        return group.tryRetire();
     }
 
     /** The Raft index of the last committed entry that the state reflects. May be stale. */
@@ -580,7 +585,7 @@ public final class PartitionReplica implements TransactionParticipant {
                     component.onCommitted(entry);
                 }
                 if (entry.kind() == EntryKind.CONFIGURATION) {
-                    isMember = group.status().configuration().isMember(self);
+                    isMember = group.status().isMember();
                 }
                 recordBytes += EntryFrame.offsetCount(entry) > 0 ? entry.sizeBytes() : 0;
             }
@@ -600,7 +605,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
             reads.onSnapshotInstalled(snapshot);
             components.forEach(ReplicaComponent::onStateReplaced);
-            isMember = group.status().configuration().isMember(self);
+            isMember = group.status().isMember();
             publish();
         }
 

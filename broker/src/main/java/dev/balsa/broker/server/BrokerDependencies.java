@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /**
  * A broker's sources of time, randomness and I/O, which tests and the simulator replace.
  *
- * @param seeds thread-safe random seeds for election timeouts, jitter and hash keys
+ * @param seeds thread-safe random seeds for election timeouts, jitter, hash keys and log ids
  * @param ids generates unique topic ids
  */
 public record BrokerDependencies(

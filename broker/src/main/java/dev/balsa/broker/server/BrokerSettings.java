@@ -470,8 +470,7 @@ public final class BrokerSettings {
                 defaults.maxAppendBytes(),
                 defaults.maxInFlightBytes(),
                 defaults.maxUncommittedBytes(),
-                defaults.cacheBytes(),
-                defaults.isInitialVoter());
+                defaults.cacheBytes());
     }
 
     /**

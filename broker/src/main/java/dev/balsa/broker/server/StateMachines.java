@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.CompactionHealth;
+import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HaltHealth;
 import dev.balsa.broker.cluster.health.RetentionHealth;
 import dev.balsa.broker.cluster.replica.HaltRecovery;
@@ -209,6 +210,7 @@ final class StateMachines {
         monitors.healthChecks.add(expiry);
         monitors.healthChecks.add(new CompactionHealth(cleaner));
         monitors.healthChecks.add(new HaltHealth(halts));
+        monitors.healthChecks.add(new DivergenceHealth(halts.diverged()::reports));
         monitors.metrics.addAll(
                 List.of(new ExpiryMetrics(expiry), new CleanerMetrics(cleaner), new HaltMetrics(halts)));
     }
@@ -296,6 +298,7 @@ final class StateMachines {
                 settings.partition(),
                 settings.raft(),
                 context.clock(),
+                context.dependencies().seeds(),
                 context.threads().replicas(),
                 () -> caughtUp,
                 storage.state()::flush,

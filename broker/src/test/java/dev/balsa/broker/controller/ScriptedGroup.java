@@ -194,6 +194,7 @@ final class ScriptedGroup implements RaftGroup {
         Entry last = last();
         return new RaftStatus(
                 self,
+                Configuration.INITIAL_LOG_ID,
                 role,
                 term,
                 null,
@@ -207,6 +208,7 @@ final class ScriptedGroup implements RaftGroup {
                 0,
                 true,
                 Configuration.EMPTY,
+                false,
                 CampaignReason.UNKNOWN);
     }
 

@@ -39,6 +39,7 @@ class MetadataRecordsTest {
                     0,
                     GROUP,
                     REPLICAS,
+                    PartitionImage.Origin.values()[round % 3],
                     List.of(2),
                     List.of(broker.replicaId()),
                     round,

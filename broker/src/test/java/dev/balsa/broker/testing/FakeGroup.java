@@ -341,6 +341,7 @@ public final class FakeGroup implements RaftGroup {
         Entry last = last();
         return new RaftStatus(
                 self(),
+                log.descriptor().logId(),
                 role,
                 term,
                 null,
@@ -354,6 +355,7 @@ public final class FakeGroup implements RaftGroup {
                 quorumTick,
                 commitIndex > 0 && entries.get((int) commitIndex - 1).term() == term,
                 log.descriptor().initialConfiguration(),
+                log.descriptor().initialConfiguration().isVoter(self()),
                 CampaignReason.UNKNOWN);
     }
 

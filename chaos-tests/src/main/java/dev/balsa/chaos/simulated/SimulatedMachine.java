@@ -325,6 +325,11 @@ final class SimulatedMachine {
         return host == null ? List.of() : host.groups();
     }
 
+    /** Returns the Raft host of the running broker. */
+    MultiRaftHost raftHost() {
+        return Objects.requireNonNull(Objects.requireNonNull(platform).loops());
+    }
+
     /** Returns the most disk operations between a start and the broker being ready. */
     long startupOperations() {
         return startupOperations;
@@ -334,7 +339,7 @@ final class SimulatedMachine {
         return runningReplicas().stream()
                 .filter(group -> group.id().equals(RaftGroupId.METADATA))
                 .map(RaftGroup::status)
-                .anyMatch(status -> !status.configuration().isVoter(status.self()));
+                .anyMatch(status -> !status.isVoter());
     }
 
     int awakeReplicas() {

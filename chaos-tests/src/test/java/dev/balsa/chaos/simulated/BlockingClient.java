@@ -46,6 +46,7 @@ import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.RecoverClusterRequest;
 import dev.balsa.proto.v1.RecoverClusterResponse;
+import dev.balsa.proto.v1.ReplicaAssignment;
 import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
@@ -144,13 +145,17 @@ public final class BlockingClient {
         });
     }
 
-    /** Starts a reassignment, and waits until this broker knows that it is complete. */
-    public void reassign(String topic, int partition, List<Integer> replicas) {
+    public void startReassignment(String topic, int partition, List<Integer> replicas) {
         var _ = PartitionServiceGrpc.newBlockingStub(channel)
                 .reassignPartition(ReassignPartitionRequest.newBuilder()
                         .setTarget(partition(topic, partition))
                         .addAllReplicas(replicas)
                         .build());
+    }
+
+    /** Starts a reassignment, and waits until this broker knows that it is complete. */
+    public void reassign(String topic, int partition, List<Integer> replicas) {
+        startReassignment(topic, partition, replicas);
         cluster.eventually(() -> {
             PartitionMetadata known = metadata(topic, partition);
             assertEquals(replicas, known.getReplicasList());
@@ -183,6 +188,16 @@ public final class BlockingClient {
                         .setName(name)
                         .setPartitions(partitions)
                         .setReplicationFactor(replicationFactor)
+                        .putAllConfigs(options)
+                        .build()));
+    }
+
+    /** Creates a topic with one partition on these brokers. Retries until there is a controller. */
+    public void createTopicOn(String name, List<Integer> brokers, Map<String, String> options) {
+        cluster.eventually(() -> TopicServiceGrpc.newBlockingStub(channel)
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName(name)
+                        .addAssignments(ReplicaAssignment.newBuilder().addAllReplicas(brokers))
                         .putAllConfigs(options)
                         .build()));
     }

@@ -4,6 +4,10 @@ import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.server.Node;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Input;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.nio.file.Path;
@@ -169,6 +173,26 @@ public final class ScriptedBroker {
     /** Lets replicas halt by themselves, which otherwise fails the test. */
     public void expectHalts() {
         machine.expectHalts();
+    }
+
+    /** Makes a replica without a leader the only voter of its group, as a bug might, and the other voters learners. */
+    public void seizeLeadership(String partition) {
+        RaftGroup replica = replica(partition);
+        RaftStatus status = replica.status();
+        List<ReplicaId> others = status.configuration().voters().stream()
+                .filter(voter -> !voter.equals(status.self()))
+                .toList();
+        EntryId last = new EntryId(status.lastIndex(), status.lastTerm());
+        machine.raftHost()
+                .forceQuorum(
+                        replica.id(), new Input.ForceQuorum(last, status.term() + 100, List.of(), others, List.of()));
+    }
+
+    /** Whether the broker is serving, and runs a replica of this partition. */
+    public boolean runsReplica(String partition) {
+        return machine.runningReplicas().stream()
+                .map(replica -> replica.log().descriptor())
+                .anyMatch(descriptor -> partition.equals(descriptor.topic() + "-" + descriptor.partition()));
     }
 
     /** Returns the replica of a partition such as {@code orders-0}, for inspection only. Fails if it is not running. */

@@ -1,5 +1,6 @@
 package dev.balsa.log.directory;
 
+import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -17,11 +18,16 @@ import java.util.regex.Pattern;
  * balsa.replicas                     exists once the journal has held a group
  * journal/&lt;20 digits&gt;.journal
  * topics/&lt;topic&gt;-&lt;partition&gt;/  meta file and segments of a group, unless it is empty
- * orphans/                           directories of no known group; never deleted by Balsa
+ * orphans/                           directories of no known group, and of marked logs; never deleted by Balsa
  * dropped/&lt;group&gt;/             dropped groups pending deletion
  * </pre>
  */
 public record StoreLayout(Path root) {
+    /** Files in a group's directory, either of which keeps it from being deleted. */
+    public static final String DIVERGED_MARK = "diverged";
+
+    public static final String UNVERIFIED_MARK = "unverified";
+
     private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
     private static final int MAX_NAME_BYTES = 255;
 
@@ -112,8 +118,23 @@ public record StoreLayout(Path root) {
         return out.append(text.length() > 64 ? "...\"" : "\"").toString();
     }
 
-    /** Durably moves a dropped group's directory aside, then deletes it. */
+    /** Whether a group's directory has to be kept when the group is dropped. */
+    public static boolean isMarked(FileIo io, Path directory) throws IOException {
+        return io.exists(directory.resolve(DIVERGED_MARK)) || io.exists(directory.resolve(UNVERIFIED_MARK));
+    }
+
+    /** Durably moves a dropped group's directory aside, then deletes it unless it is marked. */
     public void removeDirectory(FileIo io, Path directory, RaftGroupId group) throws IOException {
+        if (isMarked(io, directory)) {
+            // The journal no longer backs the segments.
+            for (String name : io.list(directory)) {
+                try (FileHandle file = io.open(directory.resolve(name))) {
+                    file.force();
+                }
+            }
+            io.syncDirectory(directory);
+            moveAside(io, directory, orphans());
+        }
         Path trash = droppedGroup(group);
         io.createDirectories(dropped());
         if (io.exists(directory)) {

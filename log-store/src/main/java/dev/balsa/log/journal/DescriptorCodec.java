@@ -23,12 +23,13 @@ public final class DescriptorCodec {
                 + 16
                 + 4
                 + REPLICA_BYTES
+                + 8
                 + configurationSize(descriptor.initialConfiguration());
     }
 
     /**
-     * Topic (length u32, UTF-8), topicId, partition u32, self, initial configuration. The caller writes the group id
-     * first.
+     * Topic (length u32, UTF-8), topicId, partition u32, self, log id u64, initial configuration. The caller writes
+     * the group id first.
      */
     public static void putDescriptor(ByteBuffer out, GroupDescriptor descriptor) {
         byte[] topic = descriptor.topic().getBytes(StandardCharsets.UTF_8);
@@ -36,6 +37,7 @@ public final class DescriptorCodec {
         putUuid(out, descriptor.topicId());
         out.putInt(descriptor.partition());
         putReplica(out, descriptor.self());
+        out.putLong(descriptor.logId());
         putConfiguration(out, descriptor.initialConfiguration());
     }
 
@@ -48,7 +50,13 @@ public final class DescriptorCodec {
         int partition = in.getInt();
         ReplicaId self = readReplica(in);
         return new GroupDescriptor(
-                group, new String(topic, StandardCharsets.UTF_8), topicId, partition, self, readConfiguration(in));
+                group,
+                new String(topic, StandardCharsets.UTF_8),
+                topicId,
+                partition,
+                self,
+                in.getLong(),
+                readConfiguration(in));
     }
 
     static int configurationSize(Configuration configuration) {

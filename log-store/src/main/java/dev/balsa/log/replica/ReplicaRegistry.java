@@ -3,6 +3,7 @@ package dev.balsa.log.replica;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.segment.LogPrefix;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * changes run on the background thread.
  */
 public final class ReplicaRegistry {
+    private static final long TAIL_BATCH_BYTES = 1 << 20;
+
     private final FileIo io;
     private final StoreLayout layout;
     private final SegmentPool pool;
@@ -157,11 +160,31 @@ public final class ReplicaRegistry {
     /** Deletes the files of a dropped group, whose drop record must be durable. */
     public void delete(ReplicaLog group) throws IOException {
         RaftGroupId id = group.descriptor().group();
+        if (StoreLayout.isMarked(io, layout.group(group.descriptor()))) {
+            storeTail(group);
+        }
         group.segments().close();
         group.compacted().close();
         group.tail().clear();
         layout.removeDirectory(io, layout.group(group.descriptor()), id);
         droppedGroups.remove(id);
+    }
+
+    /** A replica learns of a commit late, so the entries that only the journal has may have been acknowledged too. */
+    private static void storeTail(ReplicaLog group) throws IOException {
+        try {
+            EntryTail tail = group.tail();
+            EntryTail.Front front;
+            while (!(front = tail.front(group.segments(), Long.MAX_VALUE, TAIL_BATCH_BYTES))
+                    .entries()
+                    .isEmpty()) {
+                front.moveTo(group.segments());
+                tail.removeThrough(front.entries().getLast().index());
+            }
+        } catch (IOException e) {
+            // On a full disk, the segments are all that can be kept.
+            DiskFull.rethrowUnlessFull(e);
+        }
     }
 
     /** Fsyncs the directory and meta file of a group, unless they are already durable or not needed yet. */

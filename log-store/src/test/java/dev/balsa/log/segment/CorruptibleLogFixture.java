@@ -36,7 +36,8 @@ abstract class CorruptibleLogFixture {
             .with(SegmentSettings::indexCacheBytes, 1 << 20)
             .with(SegmentSettings::indexFlushBytes, 500)
             .build();
-    static final int COUNT = 150;
+    /** Ends in the middle of a segment, so that tests find entries to corrupt in the active one. */
+    static final int COUNT = 147;
 
     record Location(Path file, long position, Entry entry) {}
 

@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
+import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.LogView;
@@ -72,13 +73,15 @@ final class AppendEntriesHandler {
             return entries.size();
         }
         Entry atBase = entries.get((int) covered - 1);
-        Check.that(
-                atBase.term() == log.base().term(),
-                "the leader's entry {} has term {}, expected the committed term {}",
-                atBase.index(),
-                atBase.term(),
-                log.base().term());
+        if (atBase.term() != log.base().term()) {
+            throw conflict(atBase.index(), atBase.term(), log.base().term());
+        }
         return (int) covered;
+    }
+
+    private static InvariantViolation conflict(long index, int leaderTerm, int committedTerm) {
+        return Check.divergence(
+                "the leader's entry {} has term {}, expected the committed term {}", index, leaderTerm, committedTerm);
     }
 
     private static boolean contains(LogView log, Entry entry) {
@@ -91,6 +94,10 @@ final class AppendEntriesHandler {
         long conflictIndex = log.lastIndex() + 1;
         if (request.prevIndex() <= log.lastIndex()) {
             conflictTerm = log.termAt(request.prevIndex());
+            if (request.prevIndex() <= state.commitIndex()) {
+                // After a rejection, the leader might replace this log by a snapshot, which compares no entries.
+                throw conflict(request.prevIndex(), request.prevTerm(), conflictTerm);
+            }
             conflictIndex = log.firstIndexOfTermAt(request.prevIndex());
         }
         out.mark("append-rejected");

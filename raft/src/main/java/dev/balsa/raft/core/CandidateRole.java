@@ -77,18 +77,18 @@ final class CandidateRole implements RoleState {
     }
 
     @Override
-    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
         return switch (message) {
             case RaftMessage.VoteResponse response -> {
-                votes.record(from, response.granted());
+                votes.record(from, logId, response.granted());
                 extensionsLeft = response.granted() ? extensionsLeft : 0;
                 yield evaluateVotes(out);
             }
-            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
-            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
-            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, join, out);
-            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
-            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
+            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, logId, append, out);
+            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, logId, heartbeat, out);
+            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, logId, join, out);
+            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, logId, install, out);
+            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, logId, timeoutNow, out);
             // Late responses, such as those to the preceding pre-vote.
             case RaftMessage.PreVoteResponse _,
                     RaftMessage.AppendAccepted _,
@@ -108,7 +108,7 @@ final class CandidateRole implements RoleState {
         if (!state.isHardStateDurable()) {
             return this;
         }
-        votes.record(state.self, true);
+        votes.record(state.self, state.logId, true);
         return evaluateVotes(out);
     }
 

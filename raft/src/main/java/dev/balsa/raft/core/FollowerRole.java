@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * The follower role: replicates from the leader and campaigns when the election timeout expires. Also used by learners,
- * observers and uninitialized replicas.
+ * observers and replicas without a configuration.
  */
 final class FollowerRole implements RoleState {
     private final GroupState state;
@@ -139,7 +139,7 @@ final class FollowerRole implements RoleState {
     }
 
     @Override
-    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
         switch (message) {
             case RaftMessage.TimeoutNow timeoutNow -> {
                 return onTimeoutNow(from, timeoutNow.reason(), out);
@@ -208,11 +208,7 @@ final class FollowerRole implements RoleState {
         if (state.isLeaderSuspected()) {
             out.mark("suspicion-lifted");
         }
-        if (state.isUninitialized() && state.votedFor() == null) {
-            // The replica may have voted in this term before it was removed and its log deleted. Persist a vote for the
-            // leader so that it cannot vote again, even after a restart.
-            state.vote(from, out);
-        }
+
         state.onLeaderContact(from);
         resetDeadline();
         state.liveness.releasePermit();

@@ -13,7 +13,6 @@ import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.membership.ConfigurationHistory;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupState {
     final RaftSettings settings;
     final ReplicaId self;
+    final long logId;
     final EntryFactory entryFactory;
     final LogView log;
     final DurabilityTracker durability;
@@ -57,6 +57,7 @@ final class GroupState {
     GroupState(
             RaftSettings settings,
             ReplicaId self,
+            long logId,
             RecoveredLog recovered,
             EntryFactory entryFactory,
             RandomGenerator random,
@@ -64,6 +65,7 @@ final class GroupState {
         this.liveness = liveness;
         this.settings = settings;
         this.self = self;
+        this.logId = logId;
         this.entryFactory = entryFactory;
         this.random = random;
         this.log = new LogView(recovered, settings.cacheBytes());
@@ -86,7 +88,7 @@ final class GroupState {
         this.commitIndex = Math.max(log.storedIndex(), Math.min(recovered.commitHint(), log.lastIndex()));
         this.campaignReason = term == 0 ? CampaignReason.NEW_PARTITION : CampaignReason.RESTART;
         // The previous process may have acknowledged a heartbeat just before it stopped.
-        if (term > 0 && !configuration().voters().equals(List.of(self))) {
+        if (term > 0 && !(isVoter() && configuration().voters().size() == 1)) {
             this.priorLeaseEndTick = settings.electionTicksMin();
         }
     }
@@ -121,13 +123,9 @@ final class GroupState {
         return configurations.current();
     }
 
+    /** False in a configuration that names an earlier log of this replica, which a new log meets while it catches up. */
     boolean isVoter() {
-        return configuration().isVoter(self);
-    }
-
-    /** Whether this replica has yet to receive its group's configuration, and may have been a member before. */
-    boolean isUninitialized() {
-        return configuration().voters().isEmpty() && !settings.isInitialVoter();
+        return configuration().isVoter(self, logId);
     }
 
     /**
@@ -137,7 +135,7 @@ final class GroupState {
     boolean mayCampaign() {
         return isVoter()
                 || (configurations.currentIndex() > commitIndex
-                        && configurations.previous().isVoter(self));
+                        && configurations.previous().isVoter(self, logId));
     }
 
     /** A random number of ticks between the inclusive bounds. */
@@ -369,11 +367,10 @@ final class GroupState {
     }
 
     void truncateFrom(long index, Effects out) {
-        Check.that(
-                index > commitIndex,
-                "cannot truncate from index {}: the entries up to {} are committed",
-                index,
-                commitIndex);
+        if (index <= commitIndex) {
+            throw Check.divergence(
+                    "cannot truncate from index {}: the entries up to {} are committed", index, commitIndex);
+        }
         acks.checkTruncation(index);
         log.truncateFrom(index);
         configurations.truncateFrom(index);

@@ -5,8 +5,10 @@ import dev.balsa.raft.message.RaftMessage;
 
 /**
  * The terminal role after a storage failure or invariant violation. Ignores all input until the replica is restarted.
+ *
+ * @param hasDiverged the leader's log contradicts an entry that this replica has committed
  */
-record HaltedRole() implements RoleState {
+record HaltedRole(boolean hasDiverged) implements RoleState {
     @Override
     public Role role() {
         return Role.HALTED;
@@ -23,7 +25,7 @@ record HaltedRole() implements RoleState {
     }
 
     @Override
-    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
         return this;
     }
 

@@ -22,7 +22,13 @@ public sealed interface Input {
     /** One unit of logical time has passed. */
     record Tick() implements Input {}
 
-    record Received(ReplicaId from, RaftMessage message) implements Input {}
+    /** @param logId the {@linkplain Configuration id} of the sender's log */
+    record Received(ReplicaId from, long logId, RaftMessage message) implements Input {
+        /** Creates a message from one of the logs with which the group was created. */
+        public Received(ReplicaId from, RaftMessage message) {
+            this(from, Configuration.INITIAL_LOG_ID, message);
+        }
+    }
 
     /** Appends the proposals in order, all or none. */
     record Propose(long token, List<? extends Proposal> proposals) implements Request {}
@@ -122,10 +128,16 @@ public sealed interface Input {
      *
      * @param expectedLast the last entry at the time of the inspection
      * @param term of the appended entries; higher than any term that a former member may have reached
+     * @param voters other voters of this replica's configuration that keep their votes; usually empty
      * @param learners the other surviving replicas
      * @param proposals appended before the new configuration, so every later leader has them; may be empty
      */
-    record ForceQuorum(EntryId expectedLast, int term, List<ReplicaId> learners, List<? extends Proposal> proposals)
+    record ForceQuorum(
+            EntryId expectedLast,
+            int term,
+            List<ReplicaId> voters,
+            List<ReplicaId> learners,
+            List<? extends Proposal> proposals)
             implements Input {}
 
     /**

@@ -88,16 +88,17 @@ final class InstallSnapshotHandler {
         if (id.index() < log.base().index()) {
             return true;
         }
-        if (id.index() > log.lastIndex()) {
-            return false;
+        boolean isSame = id.index() <= log.lastIndex() && log.matches(id.index(), id.term());
+        // Terms never decrease along a log, so that of a later entry can contradict a committed one too.
+        long comparedIndex = Math.min(id.index(), state.commitIndex());
+        if (!isSame && (comparedIndex == id.index() || id.term() < log.termOrUnknown(comparedIndex))) {
+            throw Check.divergence(
+                    "the leader's snapshot at index {} has term {}, but the committed entry {} has term {}",
+                    id.index(),
+                    id.term(),
+                    comparedIndex,
+                    log.termOrUnknown(comparedIndex));
         }
-        boolean isSame = log.matches(id.index(), id.term());
-        Check.that(
-                isSame || id.index() > state.commitIndex(),
-                "the leader's snapshot at index {} has term {}, expected the committed term {}",
-                id.index(),
-                id.term(),
-                log.termOrUnknown(id.index()));
         return isSame;
     }
 }

@@ -302,14 +302,15 @@ final class LeaderRole implements RoleState {
         }
     }
 
-    private void onJoinSessionResponse(ReplicaId from, RaftMessage.JoinSessionResponse joined, Effects out) {
+    private void onJoinSessionResponse(
+            ReplicaId from, long logId, RaftMessage.JoinSessionResponse joined, Effects out) {
         RaftMessage.HeartbeatResponse response = joined.response();
         PeerProgress peer = peers.find(from);
         if (peer == null || !state.configuration().isMember(from)) {
             out.send(from, new RaftMessage.Wake(state.term(), rounds.latest(), RaftMessage.Wake.NO_ACK));
             return;
         }
-        onHeartbeatResponse(from, response, out);
+        onHeartbeatResponse(from, logId, response, out);
         if (response.round() > rounds.latest() || !links.onJoined(peer, joined, out)) {
             return;
         }
@@ -326,17 +327,21 @@ final class LeaderRole implements RoleState {
     // ---- messages -----------------------------------------------------------------------------------------------
 
     @Override
-    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
+        if (!peers.admitResponse(state, from, logId, rounds.latest())) {
+            out.mark("response-from-other-log-dropped");
+            return this;
+        }
         switch (message) {
-            case RaftMessage.JoinSessionResponse response -> onJoinSessionResponse(from, response, out);
-            case RaftMessage.AppendAccepted accepted -> onAppendAccepted(from, accepted, out);
+            case RaftMessage.JoinSessionResponse response -> onJoinSessionResponse(from, logId, response, out);
+            case RaftMessage.AppendAccepted accepted -> onAppendAccepted(from, logId, accepted, out);
             case RaftMessage.AppendRejected rejected -> {
                 PeerProgress peer = recordReplication(from, out);
                 if (peer != null) {
                     replicator.onAppendRejected(peer, rejected, out);
                 }
             }
-            case RaftMessage.HeartbeatResponse response -> onHeartbeatResponse(from, response, out);
+            case RaftMessage.HeartbeatResponse response -> onHeartbeatResponse(from, logId, response, out);
             case RaftMessage.SnapshotProgress progress -> {
                 PeerProgress peer = recordReplication(from, out);
                 if (peer != null) {
@@ -360,7 +365,7 @@ final class LeaderRole implements RoleState {
         return stepDownIfRemoved(out);
     }
 
-    private void onAppendAccepted(ReplicaId from, RaftMessage.AppendAccepted accepted, Effects out) {
+    private void onAppendAccepted(ReplicaId from, long logId, RaftMessage.AppendAccepted accepted, Effects out) {
         PeerProgress peer = recordReplication(from, out);
         if (peer == null || isBeyondLog(accepted.durableIndex(), out)) {
             return;
@@ -369,6 +374,7 @@ final class LeaderRole implements RoleState {
             out.mark("response-from-former-log-dropped");
             return;
         }
+        peer.setLogId(logId);
         peer.setHasReaders(accepted.hasReaders());
         boolean advanced = peer.advanceMatch(accepted.durableIndex());
         if (accepted.session() == peer.session()) {
@@ -388,7 +394,7 @@ final class LeaderRole implements RoleState {
         transfer.maybeSendTimeoutNow(out);
     }
 
-    private void onHeartbeatResponse(ReplicaId from, RaftMessage.HeartbeatResponse response, Effects out) {
+    private void onHeartbeatResponse(ReplicaId from, long logId, RaftMessage.HeartbeatResponse response, Effects out) {
         PeerProgress peer = recordContact(from, out);
         if (peer == null || isBeyondLog(response.durableIndex(), out)) {
             return;
@@ -401,6 +407,7 @@ final class LeaderRole implements RoleState {
             out.mark("response-from-former-log-dropped");
             return;
         }
+        peer.setLogId(logId);
         if (response.round() >= peer.ackedRound()) {
             replicator.onDiskState(peer, response.disk(), out);
         }
@@ -455,14 +462,16 @@ final class LeaderRole implements RoleState {
     }
 
     /** Registers a non-member that wants to replicate the log. Observers are tracked only in this leader's memory. */
-    void onObserverHello(ReplicaId from, RaftMessage.ObserverHello hello, Effects out) {
+    void onObserverHello(ReplicaId from, long logId, RaftMessage.ObserverHello hello, Effects out) {
         if (hello.term() > state.term()) {
             out.mark("hello-of-later-term-ignored");
             return;
         }
         PeerProgress known = peers.find(from);
         if (known != null) {
-            known.recordContact(state.tick());
+            if (!state.configuration().isVoter(from) || state.configuration().isVoter(from, logId)) {
+                known.recordContact(state.tick());
+            }
             onLeaderUnknownTo(from, out);
             return;
         }
@@ -485,7 +494,7 @@ final class LeaderRole implements RoleState {
             out.addResult(new Effects.Result.ChangeRejected(change.token(), rejection));
             return this;
         }
-        long index = log.append(change.configuration(), out);
+        long index = log.append(membership.withLogIds(change.configuration()), out);
         peers.syncWithConfiguration(state, rounds.latest());
         out.addResult(new Effects.Result.ChangeAppended(change.token(), index, state.term()));
         replicateToAll(out);
@@ -519,8 +528,9 @@ final class LeaderRole implements RoleState {
     List<PeerStatus> peers() {
         List<PeerStatus> statuses = new ArrayList<>();
         for (PeerProgress peer : peers.members()) {
-            boolean isVoter = state.configuration().isVoter(peer.id);
-            statuses.add(status(peer, isVoter ? PeerStatus.MemberType.VOTER : PeerStatus.MemberType.LEARNER));
+            PeerStatus.MemberType voter =
+                    peer.hasLostLog() ? PeerStatus.MemberType.LOST_VOTER : PeerStatus.MemberType.VOTER;
+            statuses.add(status(peer, state.configuration().isVoter(peer.id) ? voter : PeerStatus.MemberType.LEARNER));
         }
         for (PeerProgress peer : peers.observers()) {
             statuses.add(status(peer, PeerStatus.MemberType.OBSERVER));
@@ -550,6 +560,7 @@ final class LeaderRole implements RoleState {
     private boolean isInSyncVoter(PeerProgress peer, long index) {
         return peer.state() == PeerProgress.State.REPLICATE
                 && !peer.isAbsent()
+                && !peer.hasLostLog()
                 && index <= peer.matchIndex()
                 && state.tick() - peer.contactTick() < state.settings.electionTicksMax()
                 && state.configuration().isVoter(peer.id);

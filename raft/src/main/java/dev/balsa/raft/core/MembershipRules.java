@@ -2,6 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.membership.MembershipChange;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class MembershipRules {
      */
     boolean isCaughtUp(PeerProgress peer) {
         return peer.state() == PeerProgress.State.REPLICATE
+                && !peer.hasLostLog()
                 && committedAtRound > 0
                 && peer.matchIndex() >= committedAtRound
                 && state.tick() - peer.contactTick() < state.settings.electionTicksMin();
@@ -55,8 +57,20 @@ final class MembershipRules {
             case ADD_VOTER -> ChangeRejectReason.NOT_A_LEARNER;
             case PROMOTE -> {
                 PeerProgress learner = peers.find(change.replica());
-                yield learner != null && isCaughtUp(learner) ? null : ChangeRejectReason.NOT_CAUGHT_UP;
+                // A learner that lacks the current configuration may not know that it is a member, and delete its log.
+                boolean isReady = learner != null
+                        && isCaughtUp(learner)
+                        && learner.matchIndex() >= state.configurations.currentIndex();
+                yield isReady ? null : ChangeRejectReason.NOT_CAUGHT_UP;
             }
         };
+    }
+
+    /** Names the log of each voter in a valid change. A promoted learner votes with the log that has caught up. */
+    Configuration withLogIds(Configuration proposed) {
+        Configuration current = state.configuration();
+        return proposed.withLogIds(voter -> current.isVoter(voter)
+                ? current.logIdOf(voter)
+                : Objects.requireNonNull(peers.find(voter)).logId().orElseThrow());
     }
 }

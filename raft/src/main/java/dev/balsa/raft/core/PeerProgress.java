@@ -3,6 +3,7 @@ package dev.balsa.raft.core;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.Link;
 import dev.balsa.raft.log.DiskState;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,12 @@ final class PeerProgress {
 
     /** The latest heartbeat round at creation. Responses up to this round are ignored for the same reason. */
     private final long roundAtCreation;
+
+    /** The log from which all progress here comes. Empty until the peer has responded to a request of this object. */
+    private OptionalLong logId = OptionalLong.empty();
+
+    /** Whether the peer is a voter whose latest response came from another log than the configuration names. */
+    private boolean hasLostLog;
 
     /** Determines which messages the leader sends to this peer. */
     private State state = State.PROBE;
@@ -157,6 +164,24 @@ final class PeerProgress {
     /** Whether the heartbeat round started after this object was created. See {@link #roundAtCreation}. */
     boolean isOwnRound(long round) {
         return round > roundAtCreation;
+    }
+
+    OptionalLong logId() {
+        return logId;
+    }
+
+    void setLogId(long id) {
+        if (logId.isEmpty()) {
+            logId = OptionalLong.of(id);
+        }
+    }
+
+    boolean hasLostLog() {
+        return hasLostLog;
+    }
+
+    void setHasLostLog(boolean now) {
+        hasLostLog = now;
     }
 
     long matchIndex() {

@@ -47,10 +47,38 @@ final class PeerSet {
             }
             // Discard any progress as an observer: a non-member may have deleted its log.
             observers.remove(find(observers, replica));
-            // Assume the peer is up to date, as most are. Its match index stays 0 until it responds.
-            long nextIndex = state.log.lastIndex() + 1;
-            members.add(new PeerProgress(replica, nextIndex, state.nextSession(), latestRound, state.tick()));
+            members.add(unknownProgress(state, replica, latestRound));
         }
+    }
+
+    /** Assumes that the peer is up to date, as most are. Its match index stays 0 until it responds. */
+    private static PeerProgress unknownProgress(GroupState state, ReplicaId replica, long latestRound) {
+        return new PeerProgress(replica, state.log.lastIndex() + 1, state.nextSession(), latestRound, state.tick());
+    }
+
+    /**
+     * Returns whether a response from this log of the peer counts. A voter counts only with the log that the
+     * configuration names. Any other peer may change its log, and then starts again without progress.
+     */
+    boolean admitResponse(GroupState state, ReplicaId from, long logId, long latestRound) {
+        PeerProgress peer = find(from);
+        if (peer == null) {
+            return true;
+        }
+        boolean isVoter = state.configuration().isVoter(from);
+        boolean isExpected = isVoter
+                ? state.configuration().isVoter(from, logId)
+                : peer.logId().orElse(logId) == logId;
+        peer.setHasLostLog(isVoter && !isExpected);
+        if (isExpected) {
+            return true;
+        }
+        peer.unlink();
+        if (!isVoter) {
+            List<PeerProgress> peers = members.contains(peer) ? members : observers;
+            peers.set(peers.indexOf(peer), unknownProgress(state, from, latestRound));
+        }
+        return false;
     }
 
     /** The other members, voters and learners. */

@@ -24,6 +24,8 @@ public record PeerStatus(
         boolean mayLead) {
     public enum MemberType {
         VOTER,
+        /** A voter whose broker responds with another log than the configuration names. It has to be added again. */
+        LOST_VOTER,
         LEARNER,
         OBSERVER
     }

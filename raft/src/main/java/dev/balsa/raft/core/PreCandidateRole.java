@@ -34,7 +34,7 @@ final class PreCandidateRole implements RoleState {
     static RoleState begin(GroupState state, Effects out) {
         state.clearLeader();
         PreCandidateRole role = new PreCandidateRole(state);
-        role.votes.record(state.self, true);
+        role.votes.record(state.self, state.logId, true);
         if (role.votes.isWon()) {
             return CandidateRole.begin(state, out);
         }
@@ -84,15 +84,15 @@ final class PreCandidateRole implements RoleState {
     }
 
     @Override
-    public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    public RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
         return switch (message) {
             case RaftMessage.PreVoteResponse response ->
-                onPreVoteResponse(from, response.proposedTerm(), response.granted(), out);
-            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, append, out);
-            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, heartbeat, out);
-            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, join, out);
-            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, install, out);
-            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, timeoutNow, out);
+                onPreVoteResponse(from, logId, response.proposedTerm(), response.granted(), out);
+            case RaftMessage.AppendEntries append -> new FollowerRole(state).onMessage(from, logId, append, out);
+            case RaftMessage.Heartbeat heartbeat -> new FollowerRole(state).onMessage(from, logId, heartbeat, out);
+            case RaftMessage.JoinSession join -> new FollowerRole(state).onMessage(from, logId, join, out);
+            case RaftMessage.InstallSnapshot install -> new FollowerRole(state).onMessage(from, logId, install, out);
+            case RaftMessage.TimeoutNow timeoutNow -> new FollowerRole(state).onMessage(from, logId, timeoutNow, out);
             // Late responses to an earlier election, or to requests this replica sent as leader of this term.
             case RaftMessage.VoteResponse _,
                     RaftMessage.AppendAccepted _,
@@ -124,7 +124,7 @@ final class PreCandidateRole implements RoleState {
     }
 
     /** Also counts pre-votes from voters in a lower term, which may be needed for a majority. */
-    RoleState onPreVoteResponse(ReplicaId from, int proposedTerm, boolean granted, Effects out) {
+    RoleState onPreVoteResponse(ReplicaId from, long logId, int proposedTerm, boolean granted, Effects out) {
         if (proposedTerm != state.term() + 1) {
             out.mark("pre-vote-response-of-another-round");
             return this;
@@ -133,7 +133,7 @@ final class PreCandidateRole implements RoleState {
             out.mark("pre-vote-yielded");
             return this;
         }
-        votes.record(from, granted);
+        votes.record(from, logId, granted);
         if (votes.isWon()) {
             return CandidateRole.begin(state, out);
         }

@@ -13,6 +13,7 @@ import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -31,23 +32,37 @@ public final class RaftCore {
     private long dueTick;
 
     /**
+     * Creates a replica that sends heartbeats as leader, and has one of the logs with which its group was created.
+     *
      * @param random source of election timeouts; its seed should differ between replicas
      * @throws InvariantViolation if the recovered log is inconsistent, or has entries but no term
      */
     public RaftCore(
             RaftSettings settings, ReplicaId self, RecoveredLog log, EntryFactory entries, RandomGenerator random) {
-        this(settings, self, log, entries, random, GroupLiveness.standalone(self, settings.livenessTimeouts()));
+        this(
+                settings,
+                self,
+                Configuration.INITIAL_LOG_ID,
+                log,
+                entries,
+                random,
+                GroupLiveness.standalone(self, settings.livenessTimeouts()));
     }
 
-    /** Creates a replica that can use liveness sessions. The ticks of {@code liveness} must equal the core's. */
+    /**
+     * Creates a replica that can use liveness sessions. The ticks of {@code liveness} must equal the core's.
+     *
+     * @param logId the {@linkplain Configuration id} of the log. The host sends it with each of the core's messages
+     */
     public RaftCore(
             RaftSettings settings,
             ReplicaId self,
+            long logId,
             RecoveredLog log,
             EntryFactory entries,
             RandomGenerator random,
             GroupLiveness liveness) {
-        this.state = new GroupState(settings, self, log, entries, random, liveness);
+        this.state = new GroupState(settings, self, logId, log, entries, random, liveness);
         this.role = FollowerRole.afterStart(state);
         this.dueTick = state.tick() + 1;
     }
@@ -69,7 +84,7 @@ public final class RaftCore {
             // This iteration's effects may depend on the invalid state. Dropping them is equivalent to crashing before
             // the iteration.
             out.clear();
-            role = halt(violation.getMessage(), out);
+            role = halt(violation.getMessage(), violation.isDivergence(), out);
         }
         if (before instanceof LeaderRole formerLeader && !(role instanceof LeaderRole)) {
             formerLeader.onLeadershipEnded(role instanceof HaltedRole, out);
@@ -119,7 +134,7 @@ public final class RaftCore {
                 boolean isEarly = role instanceof LeaderRole && state.liveness.usesSessions() && state.tick() < dueTick;
                 yield isEarly ? role : role.tick(out);
             }
-            case Input.Received received -> onMessage(received.from(), received.message(), out);
+            case Input.Received received -> onMessage(received.from(), received.logId(), received.message(), out);
             case Input.Request request -> {
                 if (role instanceof LeaderRole leaderRole) {
                     yield leaderRole.onRequest(request, out);
@@ -134,7 +149,7 @@ public final class RaftCore {
                     // TimeoutNow needs no disk I/O and saves the group an election timeout.
                     leaderRole.nominateSuccessor(CampaignReason.DISK, out);
                 }
-                yield halt("storage failed: " + failed.cause(), out);
+                yield halt("storage failed: " + failed.cause(), false, out);
             }
             case Input.DiskBusy _ -> {
                 state.durability.restartAges(state.tick());
@@ -240,27 +255,36 @@ public final class RaftCore {
         }
         state.adoptTerm(term, out);
         state.setCampaignReason(CampaignReason.RECOVERY);
-        state.installSnapshot(force.snapshot(), 0, out);
+        SnapshotMetadata snapshot = force.snapshot();
+        Configuration forced = snapshot.configuration().withLogIds(_ -> state.logId);
+        state.installSnapshot(
+                new SnapshotMetadata(snapshot.id(), snapshot.configurationIndex(), forced, snapshot.context()), 0, out);
         return CandidateRole.begin(state, out);
     }
 
     private RoleState forceQuorum(Input.ForceQuorum force, Effects out) {
-        if (!mayForce(force.expectedLast(), force.term())) {
+        Configuration current = state.configuration();
+        if (!mayForce(force.expectedLast(), force.term()) || !current.voters().containsAll(force.voters())) {
             return role;
         }
         state.adoptTerm(force.term(), out);
         state.setCampaignReason(CampaignReason.RECOVERY);
         LeaderLog log = new LeaderLog(state);
         log.append(force.proposals(), out);
-        log.append(new Configuration(List.of(state.self), force.learners()), out);
+        List<ReplicaId> voters = new ArrayList<>(force.voters());
+        voters.addFirst(state.self);
+        log.append(
+                new Configuration(voters, force.learners())
+                        .withLogIds(voter -> voter.equals(state.self) ? state.logId : current.logIdOf(voter)),
+                out);
         return CandidateRole.begin(state, out);
     }
 
-    private RoleState halt(@Nullable String reason, Effects out) {
+    private RoleState halt(@Nullable String reason, boolean hasDiverged, Effects out) {
         state.liveness.close();
         state.clearLeader();
         out.halt(reason == null ? "invariant violated" : reason);
-        return new HaltedRole();
+        return new HaltedRole(hasDiverged);
     }
 
     private void onConnectionRefused(ReplicaId peer, Effects out) {
@@ -273,7 +297,7 @@ public final class RaftCore {
 
     // ---- messages -----------------------------------------------------------------------------------------------
 
-    private RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
+    private RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out) {
         if (from.equals(state.self) || !MessageValidator.isWellFormed(message)) {
             out.mark("malformed-message-dropped");
             return role;
@@ -316,7 +340,7 @@ public final class RaftCore {
             case RaftMessage.RequestVote request -> onRequestVote(from, request, out);
             case RaftMessage.ObserverHello hello -> {
                 if (role instanceof LeaderRole leaderRole) {
-                    leaderRole.onObserverHello(from, hello, out);
+                    leaderRole.onObserverHello(from, logId, hello, out);
                 } else {
                     sendLeaderHint(from, out);
                 }
@@ -357,7 +381,7 @@ public final class RaftCore {
                     RaftMessage.HeartbeatResponse _,
                     RaftMessage.LeaderHint _,
                     RaftMessage.Liveness _,
-                    RaftMessage.TimeoutNow _ -> checkTermAndDispatch(from, message, out);
+                    RaftMessage.TimeoutNow _ -> checkTermAndDispatch(from, logId, message, out);
         };
     }
 
@@ -392,9 +416,9 @@ public final class RaftCore {
     /**
      * A higher term makes this replica a follower first, so such a response never counts as a vote or acknowledgement.
      */
-    private RoleState checkTermAndDispatch(ReplicaId from, RaftMessage message, Effects out) {
+    private RoleState checkTermAndDispatch(ReplicaId from, long logId, RaftMessage message, Effects out) {
         if (message instanceof RaftMessage.PreVoteResponse response && response.term() < state.term()) {
-            return onLowerTermPreVote(from, response, out);
+            return onLowerTermPreVote(from, logId, response, out);
         }
         if (message.term() < state.term()) {
             out.mark("message-of-earlier-term-dropped");
@@ -404,13 +428,14 @@ public final class RaftCore {
             state.preserveLease(from);
         }
         RoleState next = message.term() > state.term() ? enterTerm(message.term(), out) : role;
-        return next.onMessage(from, message, out);
+        return next.onMessage(from, logId, message, out);
     }
 
     /** The pre-vote of a voter that missed elections must still count (canonical/raft#279). */
-    private RoleState onLowerTermPreVote(ReplicaId from, RaftMessage.PreVoteResponse response, Effects out) {
+    private RoleState onLowerTermPreVote(
+            ReplicaId from, long logId, RaftMessage.PreVoteResponse response, Effects out) {
         return role instanceof PreCandidateRole preCandidate
-                ? preCandidate.onPreVoteResponse(from, response.proposedTerm(), response.granted(), out)
+                ? preCandidate.onPreVoteResponse(from, logId, response.proposedTerm(), response.granted(), out)
                 : role;
     }
 
@@ -434,6 +459,7 @@ public final class RaftCore {
         boolean isLeader = role instanceof LeaderRole;
         return new RaftStatus(
                 state.self,
+                state.logId,
                 role.role(),
                 state.term(),
                 state.votedFor(),
@@ -447,6 +473,7 @@ public final class RaftCore {
                 role instanceof LeaderRole leaderRole ? leaderRole.quorumTick() : 0,
                 isLeader && state.log.termAt(state.commitIndex()) == state.term(),
                 state.configuration(),
+                state.mayCampaign(),
                 isLeader ? state.campaignReason() : CampaignReason.UNKNOWN);
     }
 
@@ -458,6 +485,16 @@ public final class RaftCore {
     /** Returns the last entry, or its stand-in if the log is empty or the entry is unreadable. */
     public Predecessor lastEntry() {
         return state.log.last();
+    }
+
+    /** As {@link RaftStatus#isMember}, but cheaper. */
+    public boolean isMember() {
+        return state.mayCampaign() || state.configuration().learners().contains(state.self);
+    }
+
+    /** Whether the replica has halted because the leader's log contradicts an entry that it has committed. */
+    public boolean hasDiverged() {
+        return role instanceof HaltedRole halted && halted.hasDiverged();
     }
 
     public Role role() {
@@ -527,6 +564,26 @@ public final class RaftCore {
         return index <= state.commitIndex()
                 && index >= state.log.base().index()
                 && state.log.termOrUnknown(index) == term;
+    }
+
+    /**
+     * Compares this log with an entry that another replica has committed. Only a leader that has committed an entry of
+     * its term can rely on the result.
+     */
+    public Agreement compareCommitted(EntryId entry) {
+        EntryId base = state.log.base();
+        if (entry.index() > state.commitIndex()) {
+            return entry.term() > state.term() ? Agreement.AHEAD : Agreement.CONFLICTS;
+        }
+        if (entry.index() == 0) {
+            return Agreement.MATCHES;
+        }
+        // The entries of one term come from one leader, so the base vouches for those of its own term.
+        int term = state.log.termOrUnknown(Math.max(entry.index(), base.index()));
+        if (term == EntryId.UNKNOWN_TERM || (entry.index() < base.index() && entry.term() < term)) {
+            return Agreement.UNKNOWN;
+        }
+        return term == entry.term() ? Agreement.MATCHES : Agreement.CONFLICTS;
     }
 
     /** The last entry that this replica knows to be committed, or the log's base. */

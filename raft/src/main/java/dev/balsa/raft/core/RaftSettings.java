@@ -17,8 +17,6 @@ import dev.balsa.raft.liveness.LivenessTimeouts;
  * @param maxUncommittedBytes uncommitted bytes above which the leader rejects proposals; also the size of a request
  *     that a full disk stores on its reserve
  * @param cacheBytes maximum size of stored entries cached for slightly lagging peers
- * @param isInitialVoter whether the replica has been a voter since its group was created. It has then never lost a
- *     vote, so it may vote before it has the configuration.
  */
 public record RaftSettings(
         int heartbeatTicks,
@@ -30,8 +28,7 @@ public record RaftSettings(
         int maxAppendBytes,
         int maxInFlightBytes,
         int maxUncommittedBytes,
-        int cacheBytes,
-        boolean isInitialVoter) {
+        int cacheBytes) {
     /** For ticks of 50 ms: heartbeats every 100 ms, elections after 1-2 s, 100-300 ms after a lost connection. */
     public static final RaftSettings DEFAULT = new RaftSettings(
             /* heartbeatTicks= */ 2,
@@ -43,8 +40,7 @@ public record RaftSettings(
             /* maxAppendBytes= */ 1 << 20,
             /* maxInFlightBytes= */ 4 << 20,
             /* maxUncommittedBytes= */ 8 << 20,
-            /* cacheBytes= */ 256 << 10,
-            /* isInitialVoter= */ false);
+            /* cacheBytes= */ 256 << 10);
 
     public RaftSettings {
         require(heartbeatTicks >= 1, "heartbeatTicks must be at least 1");
@@ -72,14 +68,7 @@ public record RaftSettings(
     }
 
     public RaftSettings withFirstElectionTicks(int ticks) {
-        return with(ticks, isInitialVoter);
-    }
 
-    public RaftSettings asInitialVoter() {
-        return with(firstElectionTicks, true);
-    }
-
-    private RaftSettings with(int ticks, boolean isInitial) {
         return new RaftSettings(
                 heartbeatTicks,
                 electionTicksMin,
@@ -90,7 +79,6 @@ public record RaftSettings(
                 maxAppendBytes,
                 maxInFlightBytes,
                 maxUncommittedBytes,
-                cacheBytes,
-                isInitial);
+                cacheBytes);
     }
 }

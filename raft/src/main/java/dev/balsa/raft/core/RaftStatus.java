@@ -8,14 +8,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable view of a replica's Raft state.
  *
+ * @param logId the {@linkplain Configuration id} of this replica's log
  * @param quorumTick on a leader, the send tick of the latest heartbeat round that a majority acknowledged, or -1 after
  *     a leadership transfer revoked the read lease.
  *     A leader may serve reads until {@code quorumTick + electionTicksMin}.
  * @param committedInTerm an entry of the current term has committed; before that a new leader must not serve reads
+ * @param mayCampaign the replica is a voter, or does not know that its removal as a voter is committed
  * @param campaignReason on a leader, why it campaigned; otherwise unknown
  */
 public record RaftStatus(
         ReplicaId self,
+        long logId,
         Role role,
         int term,
         @Nullable ReplicaId votedFor,
@@ -29,4 +32,16 @@ public record RaftStatus(
         long quorumTick,
         boolean committedInTerm,
         Configuration configuration,
-        CampaignReason campaignReason) {}
+        boolean mayCampaign,
+        CampaignReason campaignReason) {
+
+    /** False in a configuration that names an earlier log of this replica. */
+    public boolean isVoter() {
+        return configuration.isVoter(self, logId);
+    }
+
+    /** Whether the group may still count on this log, as far as the log itself tells. */
+    public boolean isMember() {
+        return mayCampaign || configuration.learners().contains(self);
+    }
+}

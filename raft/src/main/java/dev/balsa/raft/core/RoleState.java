@@ -15,8 +15,12 @@ sealed interface RoleState permits FollowerRole, PreCandidateRole, CandidateRole
     /** The next tick that may have an effect, assuming no other input. */
     long dueTick();
 
-    /** Handles a well-formed message of the current term, other than a vote or pre-vote request. */
-    RoleState onMessage(ReplicaId from, RaftMessage message, Effects out);
+    /**
+     * Handles a well-formed message of the current term, other than a vote or pre-vote request.
+     *
+     * @param logId that of the sender's log
+     */
+    RoleState onMessage(ReplicaId from, long logId, RaftMessage message, Effects out);
 
     /** Called when a write has become durable. */
     RoleState onPersisted(Effects out);

@@ -5,8 +5,8 @@ import dev.balsa.raft.message.RaftMessage;
 
 /**
  * Handles PreVote and RequestVote in every role. Learners and observers vote too, since they may not yet know of their
- * promotion (etcd-io/etcd#10998). An uninitialized replica does not: it cannot have been promoted, and it may have
- * voted before being removed and re-added with an empty log.
+ * promotion (etcd-io/etcd#10998). So does an empty log: the candidate counts a vote only from the log that its
+ * configuration names.
  */
 final class VoteHandler {
     private VoteHandler() {}
@@ -20,8 +20,7 @@ final class VoteHandler {
         boolean granted = false;
         if (state.isStickyAgainst(from)) {
             out.mark("pre-vote-rejected-leader-alive");
-        } else if (state.isUninitialized()) {
-            out.mark("vote-rejected-uninitialized");
+
         } else {
             granted = request.proposedTerm() > state.term()
                     && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
@@ -38,8 +37,7 @@ final class VoteHandler {
     static boolean handleVote(GroupState state, ReplicaId from, RaftMessage.RequestVote request, Effects out) {
         ReplicaId votedFor = state.votedFor();
         ReplicaId leader = state.leader();
-        boolean granted = !state.isUninitialized()
-                && (votedFor == null || votedFor.equals(from))
+        boolean granted = (votedFor == null || votedFor.equals(from))
                 && (leader == null || leader.equals(from))
                 && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
         RaftMessage response = new RaftMessage.VoteResponse(state.term(), granted);

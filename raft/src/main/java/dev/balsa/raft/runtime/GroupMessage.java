@@ -2,10 +2,20 @@ package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 
-/** A Raft message addressed to a replica on another broker. */
-public record GroupMessage(RaftGroupId group, ReplicaId from, ReplicaId to, RaftMessage message) {
+/**
+ * A Raft message addressed to a replica on another broker.
+ *
+ * @param logId the {@linkplain Configuration id} of the sender's log
+ */
+public record GroupMessage(RaftGroupId group, ReplicaId from, long logId, ReplicaId to, RaftMessage message) {
+    /** Creates a message of a liveness session, whose receiver ignores the sender's log. */
+    public GroupMessage(RaftGroupId group, ReplicaId from, ReplicaId to, RaftMessage message) {
+        this(group, from, Configuration.INITIAL_LOG_ID, to, message);
+    }
+
     /**
      * Whether this replica is the recipient. Messages for an earlier incarnation are dropped, except ObserverHello: an
      * observer that was offline may know only replaced replicas.

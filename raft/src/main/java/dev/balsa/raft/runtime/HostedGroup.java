@@ -3,6 +3,7 @@ package dev.balsa.raft.runtime;
 import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Agreement;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Input;
@@ -24,6 +25,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,12 @@ final class HostedGroup implements RaftGroup {
     private static final int PRIORITIZE_BYTES = 128;
     private static final long PRIORITIZE_INTERVAL_NANOS = 2_000_000_000L;
     private static final System.Logger LOG = System.getLogger(HostedGroup.class.getName());
+
+    private enum Standing {
+        MEMBER,
+        NON_MEMBER,
+        RETIRED
+    }
 
     private final GroupLoop loop;
     private final GroupLog log;
@@ -59,6 +67,8 @@ final class HostedGroup implements RaftGroup {
     private final GroupListener listener;
     private final PendingCalls calls = new PendingCalls();
     private final List<Runnable> whenStopped = new ArrayList<>();
+
+    private final AtomicReference<Standing> standing = new AtomicReference<>(Standing.MEMBER);
 
     private long reportedCommitIndex;
     private int writesInFlight;
@@ -94,6 +104,7 @@ final class HostedGroup implements RaftGroup {
                 () -> step(PERMIT),
                 notice -> step(new Input.LeaderCommit(notice)));
         this.core = newCore.apply(liveness);
+        updateStanding();
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
         this.writes = new CatchUpWrites(this, loop);
@@ -181,7 +192,8 @@ final class HostedGroup implements RaftGroup {
     @Override
     public void requestReplication(List<ReplicaId> replicas) {
         RaftMessage hello = hello();
-        replicas.forEach(replica -> loop.post(new GroupMessage(id, self, replica, hello)));
+        replicas.forEach(
+                replica -> loop.post(new GroupMessage(id, self, log.descriptor().logId(), replica, hello)));
     }
 
     private RaftMessage hello() {
@@ -215,8 +227,22 @@ final class HostedGroup implements RaftGroup {
     }
 
     @Override
-    public boolean hasCommitted(EntryId entry) {
-        return entry.index() < core.base().id().index() || core.isCommitted(entry.index(), entry.term());
+    public Agreement compareCommitted(EntryId entry) {
+        return core.compareCommitted(entry);
+    }
+
+    @Override
+    public boolean tryRetire() {
+        return standing.compareAndExchange(Standing.NON_MEMBER, Standing.RETIRED) != Standing.MEMBER;
+    }
+
+    /** Precedes every response to the entry that makes this replica a member. */
+    private void updateStanding() {
+        Standing before = standing.get();
+        Standing now = core.isMember() ? Standing.MEMBER : Standing.NON_MEMBER;
+        if (before != now && before != Standing.RETIRED) {
+            standing.compareAndSet(before, now);
+        }
     }
 
     @Override
@@ -404,7 +430,7 @@ final class HostedGroup implements RaftGroup {
             diskMonitor.pollIfOnReserve();
             writes.onLeaderCommit(append.commitIndex());
         }
-        step(new Input.Received(message.from(), message.message()));
+        step(new Input.Received(message.from(), message.logId(), message.message()));
     }
 
     /** Most ticks have no effects, so the group is marked dirty only if needed. */
@@ -463,6 +489,7 @@ final class HostedGroup implements RaftGroup {
     /** Submits this iteration's writes, messages and reads. */
     void executeEffects() {
         isDirty = false;
+        updateStanding();
         Persist persist = effects.persist();
         if (persist != null) {
             SnapshotMetadata snapshot = persist.snapshot();
@@ -622,7 +649,9 @@ final class HostedGroup implements RaftGroup {
     }
 
     private void post(Effects.Send send) {
-        loop.post(new GroupMessage(id, self, send.to(), send.message()));
+        if (standing.get() != Standing.RETIRED) {
+            loop.post(new GroupMessage(id, self, log.descriptor().logId(), send.to(), send.message()));
+        }
     }
 
     private void run(Runnable task) {
@@ -638,7 +667,7 @@ final class HostedGroup implements RaftGroup {
             LOG.log(Level.ERROR, () -> describe() + " has halted: " + reason);
             failPendingCalls();
             callListener(application -> application.onHalted(reason));
-            loop.onHalted(new Halt(log, reason, core.lastCommitted()));
+            loop.onHalted(new Halt(log, reason, core.lastCommitted(), core.hasDiverged()));
         }
     }
 

@@ -106,6 +106,7 @@ public final class MultiRaftHost implements RaftHost {
         Function<GroupLiveness, RaftCore> core = liveness -> new RaftCore(
                 settings,
                 log.descriptor().self(),
+                log.descriptor().logId(),
                 recovered,
                 new GuardedEntryFactory(entries),
                 dependencies.random().apply(id),

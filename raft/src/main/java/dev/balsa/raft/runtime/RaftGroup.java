@@ -3,6 +3,7 @@ package dev.balsa.raft.runtime;
 import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Agreement;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftStatus;
@@ -95,9 +96,19 @@ public interface RaftGroup {
 
     RaftStatus status();
 
-    /** Whether this replica knows that the entry is committed. Only the index counts if it precedes the log's base. */
-    default boolean hasCommitted(EntryId entry) {
-        return false;
+    /** See {@link dev.balsa.raft.core.RaftCore#compareCommitted}. */
+    default Agreement compareCommitted(EntryId entry) {
+        return Agreement.UNKNOWN;
+    }
+
+    /**
+     * Silences this replica for good, unless it {@linkplain RaftStatus#isMember is a member}. The leader can then no
+     * longer promote it, so its log may be deleted. Thread-safe.
+     *
+     * @return whether the replica is retired
+     */
+    default boolean tryRetire() {
+        return !status().isMember();
     }
 
     /** Returns the cause if this replica has halted, otherwise null. */

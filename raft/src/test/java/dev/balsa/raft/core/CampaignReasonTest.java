@@ -88,7 +88,7 @@ class CampaignReasonTest {
 
     @Test
     void forcedQuorum() {
-        step(new Input.ForceQuorum(new EntryId(0, 0), 9, List.of(), List.of()));
+        step(new Input.ForceQuorum(new EntryId(0, 0), 9, List.of(), List.of(), List.of()));
         assertWinsWith(CampaignReason.RECOVERY);
     }
 }

@@ -21,7 +21,8 @@ class ForceQuorumTest {
 
     private void force(EntryId expectedLast, int term) {
         core.step(
-                new Input.ForceQuorum(expectedLast, term, Replicas.replicas(4), List.of(new Replicas.Bytes(1))),
+                new Input.ForceQuorum(
+                        expectedLast, term, List.of(), Replicas.replicas(4), List.of(new Replicas.Bytes(1))),
                 effects);
     }
 

@@ -64,10 +64,16 @@ final class Replicas {
         return new GroupState(
                 SETTINGS,
                 replica(self),
+                Configuration.INITIAL_LOG_ID,
                 log,
                 new TestFactory(),
                 new Random(1),
                 GroupLiveness.standalone(replica(self), SETTINGS.livenessTimeouts()));
+    }
+
+    static RaftCore core(int self, long logId, RecoveredLog log) {
+        GroupLiveness liveness = GroupLiveness.standalone(replica(self), SETTINGS.livenessTimeouts());
+        return new RaftCore(SETTINGS, replica(self), logId, log, new TestFactory(), new Random(1), liveness);
     }
 
     static RaftCore core(int self, RecoveredLog log) {

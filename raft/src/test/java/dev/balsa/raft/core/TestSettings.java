@@ -32,8 +32,7 @@ public final class TestSettings {
                 take(changes, "append", settings.maxAppendBytes()),
                 take(changes, "in-flight", settings.maxInFlightBytes()),
                 take(changes, "uncommitted", settings.maxUncommittedBytes()),
-                take(changes, "cache", settings.cacheBytes()),
-                settings.isInitialVoter());
+                take(changes, "cache", settings.cacheBytes()));
         if (!changes.isEmpty()) {
             throw new IllegalArgumentException("no such settings: " + changes.keySet());
         }

@@ -22,7 +22,7 @@ class VoteTallyTest {
                     int response = rest % 3;
                     rest /= 3;
                     if (response > 0) {
-                        tally.record(Replicas.replica(voter), response == 1);
+                        tally.record(Replicas.replica(voter), Configuration.INITIAL_LOG_ID, response == 1);
                     }
                     granted += response == 1 ? 1 : 0;
                     rejected += response == 2 ? 1 : 0;
@@ -36,22 +36,22 @@ class VoteTallyTest {
     @Test
     void countsEachVoterOnceAndIgnoresNonVoters() {
         VoteTally tally = new VoteTally(new Configuration(Replicas.replicas(1, 2, 3), Replicas.replicas(4)));
-        tally.record(Replicas.replica(1), true);
-        tally.record(Replicas.replica(1), true);
-        tally.record(Replicas.replica(4), true);
-        tally.record(Replicas.replica(9), true);
+        tally.record(Replicas.replica(1), Configuration.INITIAL_LOG_ID, true);
+        tally.record(Replicas.replica(1), Configuration.INITIAL_LOG_ID, true);
+        tally.record(Replicas.replica(4), Configuration.INITIAL_LOG_ID, true);
+        tally.record(Replicas.replica(9), Configuration.INITIAL_LOG_ID, true);
         assertFalse(tally.isWon());
-        tally.record(Replicas.replica(2), false);
-        tally.record(Replicas.replica(2), true);
+        tally.record(Replicas.replica(2), Configuration.INITIAL_LOG_ID, false);
+        tally.record(Replicas.replica(2), Configuration.INITIAL_LOG_ID, true);
         assertFalse(tally.isWon(), "only the first response counts");
-        tally.record(Replicas.replica(3), true);
+        tally.record(Replicas.replica(3), Configuration.INITIAL_LOG_ID, true);
         assertTrue(tally.isWon());
     }
 
     @Test
     void cannotBeWonWithoutVoters() {
         VoteTally tally = new VoteTally(Configuration.EMPTY);
-        tally.record(Replicas.replica(1), true);
+        tally.record(Replicas.replica(1), Configuration.INITIAL_LOG_ID, true);
         assertFalse(tally.isWon());
         assertTrue(tally.isLost());
     }

@@ -118,9 +118,8 @@ public final class RestoreQueue implements ReplicaInitializer {
                 || !recovered.configurations().isEmpty();
         PartitionAssignment assignment = image.get().partition(log.descriptor().group());
         if (hasMembers
-                || (assignment != null
-                        && source(assignment.partition()).isEmpty()
-                        && !assignment.partition().isUnchangedVoter(dependencies.self()))) {
+                || log.descriptor().logId() != Configuration.INITIAL_LOG_ID
+                || (assignment != null && source(assignment.partition()).isEmpty())) {
             return false;
         }
         replicas.put(log.descriptor().group(), new Waiting(log, starter));
@@ -195,9 +194,7 @@ public final class RestoreQueue implements ReplicaInitializer {
         if (source.isEmpty() || (replica.restore != null && replica.restore.isComplete())) {
             queued.remove(replica);
             active.remove(replica);
-            // Only current metadata can tell that an incomplete replica may vote.
-            boolean isKnown = isCaughtUp || !assignment.partition().isUnchangedVoter(dependencies.self());
-            if (isKnown && !replica.isWriting && replica.log.refreshRecovered()) {
+            if (!replica.isWriting && replica.log.refreshRecovered()) {
                 start(replica, assignment.partition());
             }
         } else if (replica.restore == null && isCaughtUp) {

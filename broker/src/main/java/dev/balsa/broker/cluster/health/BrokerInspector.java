@@ -240,7 +240,7 @@ public final class BrokerInspector {
                 status.commitIndex(),
                 partition == null ? BrokerReport.UNKNOWN : partition.view().logStartOffset(),
                 partition == null ? BrokerReport.UNKNOWN : partition.view().highWatermark(),
-                status.configuration().isVoter(status.self()),
+                status.isVoter(),
                 status.configuration().voters().size(),
                 status.role() == Role.LEADER && sources.inactiveCoordinator().test(group.id()),
                 group.haltReason(),

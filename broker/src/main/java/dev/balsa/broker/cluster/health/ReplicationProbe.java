@@ -42,7 +42,7 @@ final class ReplicationProbe {
         List<BrokerReport.Progress> progress = new ArrayList<>();
         progress.add(new BrokerReport.Progress(
                 status.self(),
-                status.configuration().isVoter(status.self()),
+                status.isVoter(),
                 true,
                 status.durableIndex() >= start.lastIndex(),
                 status.durableIndex(),

@@ -114,7 +114,8 @@ public final class LocalRecovery {
                 step.expectedLast());
         List<Proposal> proposals = step.group().equals(RaftGroupId.METADATA) ? List.of(fenceRecord(fenced)) : List.of();
         host.forceQuorum(
-                step.group(), new Input.ForceQuorum(step.expectedLast(), step.term(), step.learners(), proposals));
+                step.group(),
+                new Input.ForceQuorum(step.expectedLast(), step.term(), step.voters(), step.learners(), proposals));
         return CompletableFuture.completedFuture(null);
     }
 
@@ -171,8 +172,8 @@ public final class LocalRecovery {
         if (!unseen.isEmpty()) {
             return Futures.failed(
                     ErrorReason.NO_LEADER,
-                    "broker " + self.brokerId() + " is reopening its halted replicas of " + unseen
-                            + "; try again, and restart that broker if this persists");
+                    "broker " + self.brokerId() + " has stopped its halted or diverged replicas of " + unseen
+                            + "; try again. If this persists, follow the advice of `balsa cluster health` on those replicas, or restart that broker");
         }
         var survivors = replicas.stream().map(this::survivor).toList();
         return Futures.allDone(survivors)
@@ -194,11 +195,13 @@ public final class LocalRecovery {
         return new Survivor(
                 replica.group(),
                 status.self(),
+                status.logId(),
                 status.term(),
                 status.leader(),
                 status.committedInTerm(),
                 status.role() == Role.HALTED,
-                status.configuration().voters(),
+                status.mayCampaign(),
+                status.configuration(),
                 replica.tail(),
                 AppendState.after(replica.lastEntry()).nextOffset(),
                 stateIndex,

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.proto.internal.v1.ForcedGroup;
 import dev.balsa.proto.internal.v1.InspectBrokerResponse;
@@ -10,6 +11,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.membership.Configuration;
 
 /** Converts between the recovery types and {@code recovery.proto}. */
 final class RecoveryMessages {
@@ -31,6 +33,7 @@ final class RecoveryMessages {
                 .setGroupId(force.group().value())
                 .setExpectedLast(encode(force.expectedLast()))
                 .setTerm(force.term())
+                .addAllVoters(Ids.toMessages(force.voters()))
                 .addAllLearners(Ids.toMessages(force.learners()))
                 .setRestartIndex(force.restartIndex())
                 .build();
@@ -51,7 +54,9 @@ final class RecoveryMessages {
                 .setTerm(replica.term())
                 .setServing(replica.serving())
                 .setHalted(replica.halted())
-                .addAllVoters(Ids.toMessages(replica.voters()))
+                .setLogId(replica.logId())
+                .setMayCampaign(replica.mayCampaign())
+                .setConfiguration(ByteString.copyFrom(replica.configuration().encode()))
                 .setCommitIndex(replica.tail().commitIndex())
                 .setEndOffset(replica.endOffset())
                 .setStateIndex(replica.stateIndex())
@@ -84,6 +89,7 @@ final class RecoveryMessages {
                 recipient,
                 decode(message.getExpectedLast()),
                 message.getTerm(),
+                Ids.replicas(message.getVotersList()),
                 Ids.replicas(message.getLearnersList()),
                 message.getRestartIndex());
     }
@@ -101,11 +107,13 @@ final class RecoveryMessages {
         return new Survivor(
                 new RaftGroupId(message.getGroupId()),
                 id,
+                message.getLogId(),
                 message.getTerm(),
                 message.hasLeader() ? Ids.replica(message.getLeader()) : null,
                 message.getServing(),
                 message.getHalted(),
-                Ids.replicas(message.getVotersList()),
+                message.getMayCampaign(),
+                Configuration.decode(message.getConfiguration().asReadOnlyByteBuffer()),
                 new LogTail(
                         message.getCommitIndex(),
                         message.getTermEndsList().stream()

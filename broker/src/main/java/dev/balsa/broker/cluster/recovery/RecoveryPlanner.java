@@ -98,7 +98,7 @@ final class RecoveryPlanner {
         return survivors.values().stream()
                 .flatMap(List::stream)
                 .anyMatch(replica ->
-                        replica.voters().equals(List.of(replica.id())) && !replica.serving() && !replica.halted());
+                        replica.isVoter() && replica.voters().size() == 1 && !replica.serving() && !replica.halted());
     }
 
     /** The Raft groups without a live majority, the metadata group first. */
@@ -152,8 +152,7 @@ final class RecoveryPlanner {
 
     private Optional<LostGroup> planFromSurvivor(PartitionId name, List<Survivor> replicas) {
         List<Integer> lostVoters = brokerIds(replicas.stream()
-                .flatMap(replica -> replica.voters().stream())
-                .filter(voter -> !canVote(voter, replicas)));
+                .flatMap(replica -> replica.voters().stream().filter(voter -> !canVote(voter, replica, replicas))));
         if (lostVoters.isEmpty() || replicas.stream().anyMatch(replica -> canLead(replica, replicas))) {
             return Optional.empty();
         }
@@ -181,27 +180,30 @@ final class RecoveryPlanner {
      */
     private boolean canLead(Survivor candidate, List<Survivor> replicas) {
         List<ReplicaId> supporters = new ArrayList<>(candidate.voters());
-        supporters.removeIf(voter -> !canVote(voter, replicas));
+        supporters.removeIf(voter -> !canVote(voter, candidate, replicas));
         for (Survivor other : replicas) {
-            // A partly restored replica is among the voters, but does not vote before it has the configuration.
-            if (!candidate.leads() && (other.isBlank() || Survivor.BY_LOG.compare(other, candidate) > 0)) {
+            if (!candidate.leads() && Survivor.BY_LOG.compare(other, candidate) > 0) {
                 supporters.remove(other.id());
             }
         }
-        return (candidate.leads() || candidate.isVoter())
+        return (candidate.leads() || candidate.mayCampaign())
                 && supporters.size() > candidate.voters().size() / 2;
     }
 
     /**
      * A survivor that lags may still count on a voter that a later reassignment has removed. That broker has deleted
-     * its replica, and does not create it again.
+     * its replica, and if it has created another since, that one has no vote in the candidate's configuration.
      */
-    private boolean canVote(ReplicaId voter, List<Survivor> replicas) {
-        PartitionAssignment assignment = image.partition(replicas.getFirst().group());
+    private boolean canVote(ReplicaId voter, Survivor candidate, List<Survivor> replicas) {
+        for (Survivor replica : replicas) {
+            if (replica.id().equals(voter)) {
+                return replica.isVoterIn(candidate.configuration());
+            }
+        }
+        PartitionAssignment assignment = image.partition(candidate.group());
         return isLive(voter)
                 && (assignment == null
-                        || image.placedReplicas(assignment.partition()).contains(voter)
-                        || replicas.stream().anyMatch(replica -> replica.id().equals(voter)));
+                        || image.placedReplicas(assignment.partition()).contains(voter));
     }
 
     private Optional<LostGroup> planEmpty(PartitionId name, PartitionImage partition, List<Survivor> replicas) {
@@ -272,14 +274,27 @@ final class RecoveryPlanner {
                         source.group(), replica.id(), term, last.index(), source.endOffset());
             }
         }
+        List<ReplicaId> voters = restarts ? List.of() : keptVoters(source, replicas);
         // Observers become learners too, because they only know the lost voters to ask for the leader.
         List<ReplicaId> learners = replicas.stream()
                 .map(Survivor::id)
-                .filter(id -> !id.equals(source.id()))
+                .filter(id -> !id.equals(source.id()) && !voters.contains(id))
                 .limit(Configuration.MAX_MEMBERS / 2)
                 .toList();
         return new RecoveryStep.Force(
-                source.group(), source.id(), last, term, learners, restarts ? highestIndex + 1 : 0);
+                source.group(), source.id(), last, term, voters, learners, restarts ? highestIndex + 1 : 0);
+    }
+
+    /**
+     * Survivors that are a majority of the source's configuration without it keep their votes. As learners they would
+     * copy that configuration before the forced one, and could elect a leader of their own in between.
+     */
+    private static List<ReplicaId> keptVoters(Survivor source, List<Survivor> replicas) {
+        List<ReplicaId> voters = replicas.stream()
+                .filter(replica -> !replica.id().equals(source.id()) && replica.isVoterIn(source.configuration()))
+                .map(Survivor::id)
+                .toList();
+        return voters.size() > source.voters().size() / 2 ? voters : List.of();
     }
 
     private static List<Integer> brokerIds(Stream<ReplicaId> voters) {

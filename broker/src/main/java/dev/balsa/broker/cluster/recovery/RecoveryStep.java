@@ -8,7 +8,7 @@ import java.util.List;
 /** The next action for a Raft group without a live majority. */
 public sealed interface RecoveryStep {
     /**
-     * Makes {@code replica} the only voter; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}.
+     * Continues the group from {@code replica}; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}.
      *
      * @param restartIndex if not 0, the log restarts after this index, at the end of the replica's compacted prefix
      */
@@ -17,10 +17,12 @@ public sealed interface RecoveryStep {
             ReplicaId replica,
             EntryId expectedLast,
             int term,
+            List<ReplicaId> voters,
             List<ReplicaId> learners,
             long restartIndex)
             implements RecoveryStep {
         public Force {
+            voters = List.copyOf(voters);
             learners = List.copyOf(learners);
         }
     }

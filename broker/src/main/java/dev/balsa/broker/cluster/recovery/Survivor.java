@@ -4,6 +4,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.membership.Configuration;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of one replica on a reachable broker.
  *
+ * @param logId the {@linkplain Configuration id} of its log
  * @param leader null if the replica has not heard from a leader within its election timeout
  * @param serving the replica leads and has committed an entry of its term
- * @param voters in its latest configuration; empty if it has not heard from its Raft group yet
+ * @param mayCampaign it is a voter, or does not know that its removal as a voter is committed
+ * @param configuration its latest; without voters if it has not heard from its Raft group yet
  * @param endOffset the offset after its last record, committed or not
  * @param stateIndex the last entry that its producer state reflects, which a snapshot can put ahead of its log; or 0
  * @param compactedOffset the offset after its compacted prefix, which can be ahead of its log too; or 0
@@ -21,11 +24,13 @@ import org.jspecify.annotations.Nullable;
 public record Survivor(
         RaftGroupId group,
         ReplicaId id,
+        long logId,
         int term,
         @Nullable ReplicaId leader,
         boolean serving,
         boolean halted,
-        List<ReplicaId> voters,
+        boolean mayCampaign,
+        Configuration configuration,
         LogTail tail,
         long endOffset,
         long stateIndex,
@@ -35,8 +40,8 @@ public record Survivor(
             survivor -> survivor.tail().last(),
             Comparator.comparingInt(EntryId::term).thenComparingLong(EntryId::index));
 
-    public Survivor {
-        voters = List.copyOf(voters);
+    public List<ReplicaId> voters() {
+        return configuration.voters();
     }
 
     /** Returns the offset after the last record that this replica has, in its log or its compacted prefix. */
@@ -49,10 +54,14 @@ public record Survivor(
     }
 
     boolean isVoter() {
-        return voters.contains(id);
+        return isVoterIn(configuration);
+    }
+
+    boolean isVoterIn(Configuration other) {
+        return other.isVoter(id, logId);
     }
 
     boolean isBlank() {
-        return voters.isEmpty();
+        return voters().isEmpty();
     }
 }

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings halted replicas back: it reopens them, and rebuilds those that keep halting from their peers. A log is
- * discarded only after its Raft group has {@linkplain RebuildPeers#release released} the replica. Nothing here is
- * durable. A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica
+ * discarded only after its Raft group has {@linkplain RebuildPeers#release released} the replica, and one that has
+ * {@linkplain DivergedReplicas diverged} is left to the operator. Nothing here is durable. A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica
  * without a log, which is rebuilt in the same way.
  *
  * <p>The public methods are thread-safe. All others run on the worker of {@link ReplicaLifecycle}.
@@ -84,6 +84,7 @@ public final class HaltRecovery {
     private final LifecycleDependencies dependencies;
     private final Supplier<MetadataImage> image;
     private final Owner owner;
+    private final DivergedReplicas diverged;
     private final Map<RaftGroupId, Replica> replicas = new ConcurrentSkipListMap<>();
     private final AtomicBoolean isPollDue = new AtomicBoolean();
     private final AtomicLong halts = new AtomicLong();
@@ -93,11 +94,18 @@ public final class HaltRecovery {
     private volatile @Nullable RebuildPeers peers;
 
     private volatile boolean isClosed;
+    private volatile long refreshNanos;
 
     HaltRecovery(LifecycleDependencies dependencies, Supplier<MetadataImage> image, Owner owner) {
         this.dependencies = dependencies;
         this.image = image;
         this.owner = owner;
+        this.diverged = new DivergedReplicas(dependencies.logs().keptLogs());
+        this.refreshNanos = dependencies.clock().nanos();
+    }
+
+    public DivergedReplicas diverged() {
+        return diverged;
     }
 
     public void rebuildWith(RebuildPeers others) {
@@ -117,6 +125,9 @@ public final class HaltRecovery {
                     replica.isStopped = false;
                     replica.lastCommitted = halt.lastCommitted();
                     recordHalt(replica, halt.reason());
+                    if (halt.hasDiverged()) {
+                        onDiverged(replica, log, halt.reason());
+                    }
                 }
             });
         }
@@ -145,16 +156,17 @@ public final class HaltRecovery {
     }
 
     /**
-     * Returns the Raft groups that have halted within a day and have a log, although they may not be running right now.
+     * Returns the Raft groups that have a log here, but may not be running right now: they have halted within a day, or
+     * have diverged.
      */
     public List<RaftGroupId> groupsWithLogs() {
-        return replicas.values().stream()
+        Stream<RaftGroupId> halted = replicas.values().stream()
                 .filter(replica -> {
                     PartitionLog log = replica.log;
                     return log != null && !log.isDropped();
                 })
-                .map(replica -> replica.group)
-                .toList();
+                .map(replica -> replica.group);
+        return Stream.concat(halted, diverged.groups().stream()).toList();
     }
 
     /** Rebuilds an assigned replica that has no log. Thread-safe. */
@@ -171,16 +183,24 @@ public final class HaltRecovery {
     /** Whether the replica must not be deleted now, because its last writes or its membership are unknown. */
     boolean delaysRemoval(RaftGroupId group, boolean isReassignment) {
         Replica replica = replicas.get(group);
-        return replica != null && (replica.isBusy || (isReassignment && replica.isStopped && replica.log != null));
+        return diverged.delaysRemoval(group)
+                || (replica != null
+                        && (replica.isBusy || (isReassignment && replica.isStopped && replica.log != null)));
     }
 
     /** Forgets the halts of a replica that has been deleted. */
-    void onDeleted(RaftGroupId group) {
+    void onDeleted(RaftGroupId group) throws IOException {
         replicas.remove(group);
+        diverged.onDropped(group);
     }
 
     /** Call it periodically. Thread-safe. */
     void poll() {
+        long nowNanos = dependencies.clock().nanos();
+        if (!diverged.isEmpty() && nowNanos - refreshNanos >= 0) {
+            refreshNanos = nowNanos + RETRY.toNanos();
+            execute(diverged::refresh);
+        }
         if (replicas.values().stream().anyMatch(this::isDue) && isPollDue.compareAndSet(false, true)) {
             execute(() -> {
                 isPollDue.set(false);
@@ -277,6 +297,15 @@ public final class HaltRecovery {
         }
     }
 
+    private void onDiverged(Replica replica, PartitionLog log, String cause) {
+        stopThen(replica, () -> {
+            if (!owner.isSuperseded(replica.group, log)) {
+                diverged.add(log, cause);
+            }
+            replicas.remove(replica.group);
+        });
+    }
+
     private void reopen(Replica replica, PartitionLog log) {
         try {
             if (!log.reopen()) {
@@ -318,9 +347,18 @@ public final class HaltRecovery {
 
     private void onResponses(Replica replica, List<Outcome> outcomes) {
         replica.isBusy = false;
-        if (outcomes.contains(new Outcome.Released())) {
-            stopThen(replica, () -> rebuild(replica));
-            return;
+        PartitionLog log = replica.log;
+        for (Outcome outcome : outcomes) {
+            if (outcome instanceof Outcome.Diverged(String cause) && log != null) {
+                onDiverged(replica, log, cause);
+                return;
+            }
+        }
+        for (Outcome outcome : outcomes) {
+            if (outcome instanceof Outcome.Released(boolean isVerified)) {
+                stopThen(replica, () -> rebuild(replica, isVerified));
+                return;
+            }
         }
         String reason = outcomes.isEmpty() ? "it is the only replica" : "the other replicas have no leader";
         for (Outcome outcome : outcomes) {
@@ -341,12 +379,17 @@ public final class HaltRecovery {
         retryAfter(replica, RETRY);
     }
 
-    private void rebuild(Replica replica) {
+    /** @param isVerified whether the leader is known to have the committed entries of the replica */
+    private void rebuild(Replica replica, boolean isVerified) {
         if (owner.isSuperseded(replica.group, replica.log)) {
             replicas.remove(replica.group);
             return;
         }
         try {
+            PartitionLog old = replica.log;
+            if (old != null && !isVerified) {
+                dependencies.logs().keptLogs().markUnverified(old, replica.history.describe());
+            }
             owner.discard(replica.group);
             replica.log = null;
             replica.lastCommitted = EntryId.ZERO;
@@ -356,7 +399,12 @@ public final class HaltRecovery {
                 rebuilds.incrementAndGet();
             }
             replica.history.onRebuilt();
-            onRunning(replica, "it was discarded, to be rebuilt from the other replicas");
+            onRunning(
+                    replica,
+                    isVerified
+                            ? "it was discarded, to be rebuilt from the other replicas"
+                            : "it was moved to orphans/, to be rebuilt from the other replicas; they could not compare its"
+                                    + " records with theirs, so delete those files yourself once you do not need them");
         } catch (IOException | RuntimeException e) {
             if (e instanceof IOException failure && DiskFull.isCauseOf(failure)) {
                 PartitionLog log = replica.log;

@@ -19,9 +19,9 @@ record PartitionFactory(Replicas replicas, PartitionSettings settings, Partition
     }
 
     @Override
-    public boolean isMember(RaftGroupId group) {
+    public boolean tryRetire(RaftGroupId group) {
         PartitionReplica replica = replicas.find(group);
-        return replica != null && replica.isMember();
+        return replica == null || replica.tryRetire();
     }
 
     @Override

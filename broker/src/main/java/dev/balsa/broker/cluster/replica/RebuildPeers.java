@@ -50,15 +50,24 @@ public record RebuildPeers(ReplicaId self, PeerCalls peers) {
     }
 
     private static ReleaseReplicaResponse encode(Outcome outcome) {
-        return ReleaseReplicaResponse.newBuilder()
-                .setReleased(outcome instanceof Outcome.Released)
-                .setRejection(outcome instanceof Outcome.Rejected(String reason) ? reason : "")
-                .build();
+        ReleaseReplicaResponse.Builder response = ReleaseReplicaResponse.newBuilder();
+        return switch (outcome) {
+            case Outcome.Released(boolean isVerified) ->
+                response.setReleased(true).setVerified(isVerified).build();
+            case Outcome.Diverged(String reason) ->
+                response.setDiverged(true).setRejection(reason).build();
+            case Outcome.Rejected(String reason) ->
+                response.setRejection(reason).build();
+            case Outcome.NotLeader() -> response.build();
+        };
     }
 
     private static Outcome decode(ReleaseReplicaResponse response) {
         if (response.getReleased()) {
-            return new Outcome.Released();
+            return new Outcome.Released(response.getVerified());
+        }
+        if (response.getDiverged()) {
+            return new Outcome.Diverged(response.getRejection());
         }
         return response.getRejection().isEmpty()
                 ? new Outcome.NotLeader()

@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
  * created until the metadata has caught up, and a reassignment never deletes a replica that is still a member of its
  * Raft group. Blocked tasks are retried.
  *
- * <p>A replica is created at most once: its task is kept until its log is durable. An assigned replica with neither log
- * nor task has been lost. Recreated empty, it would vote as if it had never acknowledged an entry, so
- * {@link HaltRecovery} rebuilds it once its group has taken its vote away.
+ * <p>Only an initial voter's first log gets the {@linkplain Configuration#INITIAL_LOG_ID initial id}, and with it a vote.
+ * Its task is kept until the log is durable, so an assigned replica with neither log nor task has been lost, and
+ * {@link HaltRecovery} rebuilds it. Every later log gets a random id, and votes only once a leader has promoted it.
  */
 public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
@@ -118,10 +118,12 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
             localLogs.put(group, log);
             boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
-            if (!isDeleted) {
+            boolean hasDiverged = halts.diverged().recover(log);
+            if (!isDeleted && !hasDiverged) {
                 start(log, dependencies.raftSettings());
             }
         }
+        halts.diverged().refresh();
         tasks.forEach((group, task) -> enqueue(group, new PendingTask(task, loaded.partition(group))));
         for (PartitionAssignment assignment : loaded.partitions().values()) {
             RaftGroupId group = assignment.partition().group();
@@ -263,7 +265,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             mayHaveStaleState = false;
         }
         List<GroupDescriptor> descriptors = assignments.stream()
-                .map(one -> descriptor(one, one.partition().configurationFor(dependencies.self())))
+                .map(one -> descriptor(one, one.partition().isInitialVoter(dependencies.self())))
                 .toList();
         RaftSettings late = lateElection();
         for (GroupLog log : dependencies.logs().create(descriptors)) {
@@ -280,7 +282,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         return raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
     }
 
-    private GroupDescriptor descriptor(PartitionAssignment assignment, Configuration initial) {
+    private GroupDescriptor descriptor(PartitionAssignment assignment, boolean isInitialVoter) {
         PartitionImage partition = assignment.partition();
         return new GroupDescriptor(
                 partition.group(),
@@ -288,7 +290,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 assignment.topicId(),
                 partition.partition(),
                 dependencies.self(),
-                initial);
+                // An odd number is never the initial id.
+                isInitialVoter
+                        ? Configuration.INITIAL_LOG_ID
+                        : dependencies.randomIds().getAsLong() | 1,
+                isInitialVoter ? partition.configurationFor(dependencies.self()) : Configuration.EMPTY);
     }
 
     /** @param nonPreferred the settings to use unless this replica is the preferred leader */
@@ -304,10 +310,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         }
     }
 
-    /** A replica that missed the restore must vote, or its partition would not survive the loss of another. */
     private void startRestored(PartitionLog log, PartitionImage partition) throws IOException {
-        RaftSettings raft = raftSettings(partition.replicas(), lateElection());
-        factory(log).start(log, partition.isUnchangedVoter(dependencies.self()) ? raft.asInitialVoter() : raft);
+        factory(log).start(log, raftSettings(partition.replicas(), lateElection()));
     }
 
     private RaftSettings raftSettings(List<ReplicaId> voters, RaftSettings nonPreferred) {
@@ -325,7 +329,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         boolean isReassignment = pendingTask.assignment() != null;
         if (removing.containsKey(group)
                 || halts.delaysRemoval(group, isReassignment)
-                || (isReassignment && (!isCaughtUp || isMember(group)))) {
+                || (isReassignment
+                        && (!isCaughtUp || !factory(localLogs.get(group)).tryRetire(group)))) {
             defer(group, pendingTask);
             return;
         }
@@ -366,10 +371,6 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
         }
         dependencies.worker().execute(this::deleteNext);
-    }
-
-    private boolean isMember(RaftGroupId group) {
-        return factory(localLogs.get(group)).isMember(group);
     }
 
     private void forget(RaftGroupId group) throws IOException {
@@ -443,11 +444,10 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
         @Override
         public PartitionLog createLearner(PartitionAssignment assignment) throws IOException {
-            // Unlike the empty configuration, this one is never taken for that of a voter that has missed a restore.
-            Configuration learner = new Configuration(List.of(), List.of(dependencies.self()));
+
             PartitionLog log = (PartitionLog) dependencies
                     .logs()
-                    .create(List.of(descriptor(assignment, learner)))
+                    .create(List.of(descriptor(assignment, /* isInitialVoter= */ false)))
                     .getFirst();
             localLogs.put(assignment.partition().group(), log);
             start(log);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeartbeatMapper {
     private static final int REQUEST_FIELDS = 4;
-    private static final int RESPONSE_FIELDS = 5;
+    private static final int RESPONSE_FIELDS = 6;
 
     /** Shares a field with the {@linkplain DiskState#code disk state}. */
     private static final int HAS_READERS_BIT = 64;
@@ -46,7 +46,8 @@ final class HeartbeatMapper {
                     .addResponses(response.term())
                     .addResponses(response.round())
                     .addResponses(response.durableIndex())
-                    .addResponses(response.disk().code() | (response.hasReaders() ? HAS_READERS_BIT : 0));
+                    .addResponses(response.disk().code() | (response.hasReaders() ? HAS_READERS_BIT : 0))
+                    .addResponses(message.logId());
             return true;
         }
         return false;
@@ -87,7 +88,7 @@ final class HeartbeatMapper {
                     wire.getResponses(i + 3),
                     DiskState.ofCode(toInt(wire.getResponses(i + 4)) & ~HAS_READERS_BIT),
                     (wire.getResponses(i + 4) & HAS_READERS_BIT) != 0);
-            messages.add(new GroupMessage(group(wire.getResponses(i)), from, to, response));
+            messages.add(new GroupMessage(group(wire.getResponses(i)), from, wire.getResponses(i + 5), to, response));
         }
     }
 

@@ -31,8 +31,8 @@ import java.util.UUID;
  * reach Raft.
  */
 final class MessageMapper {
-    /** Covers the group id, the incarnation and the largest message's fixed fields. */
-    private static final int FIXED_BYTES = 96;
+    /** Covers the group id, the incarnation, the log id and the largest message's fixed fields. */
+    private static final int FIXED_BYTES = 112;
 
     private static final int ENTRY_OVERHEAD_BYTES = 6;
 
@@ -59,6 +59,7 @@ final class MessageMapper {
         UUID to = message.to().incarnation();
         dev.balsa.proto.internal.v1.GroupMessage.Builder wire = dev.balsa.proto.internal.v1.GroupMessage.newBuilder()
                 .setGroupId(message.group().value())
+                .setLogId(message.logId())
                 .setToIncarnation(Ids.toMessage(to));
         switch (message.message()) {
             case RaftMessage.PreVoteRequest request -> wire.setPreVoteRequest(wire(request));
@@ -96,7 +97,7 @@ final class MessageMapper {
             throw new MalformedFrameException("group id " + wire.getGroupId() + " is negative");
         }
         ReplicaId to = new ReplicaId(selfBrokerId, receiver(wire));
-        return new GroupMessage(new RaftGroupId(wire.getGroupId()), from, to, message(wire));
+        return new GroupMessage(new RaftGroupId(wire.getGroupId()), from, wire.getLogId(), to, message(wire));
     }
 
     private static RaftMessage message(dev.balsa.proto.internal.v1.GroupMessage wire) throws MalformedFrameException {

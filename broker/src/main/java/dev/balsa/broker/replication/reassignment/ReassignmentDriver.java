@@ -59,7 +59,7 @@ public final class ReassignmentDriver {
         intervalNanos = CHECK_NANOS;
         RaftStatus status = group.status();
         isSettled = status.role() != Role.LEADER;
-        if (status.leader() == null && status.configuration().isMember(status.self())) {
+        if (status.leader() == null && status.isMember()) {
             checkForRemoval(status.self());
         }
         if (status.role() != Role.LEADER || !status.committedInTerm()) {
@@ -69,7 +69,7 @@ public final class ReassignmentDriver {
         if (target.replicas().isEmpty()) {
             return;
         }
-        switch (ReassignmentPlanner.next(status.configuration(), target.replicas(), status.self(), this::isCaughtUp)) {
+        switch (nextStep(status, target)) {
             case ReassignmentPlanner.Step.Done() -> {
                 intervalNanos = IDLE_CHECK_NANOS;
                 assignment.onReached(target);
@@ -83,6 +83,16 @@ public final class ReassignmentDriver {
                         LeaderBalancer.bestAvailable(target.replicas(), assignment.leaderPreference(), group.peers()),
                         CampaignReason.REASSIGNMENT);
         }
+    }
+
+    private ReassignmentPlanner.Step nextStep(RaftStatus status, TargetAssignment.Target target) {
+        for (PeerStatus peer : group.peers()) {
+            if (peer.memberType() == PeerStatus.MemberType.LOST_VOTER) {
+                return ReassignmentPlanner.removeVoter(
+                        peer.replica(), status.configuration(), status.self(), this::isCaughtUp);
+            }
+        }
+        return ReassignmentPlanner.next(status.configuration(), target.replicas(), status.self(), this::isCaughtUp);
     }
 
     /** A replica that was removed while it was unreachable is deleted only once a leader has sent it that change. */

@@ -73,11 +73,16 @@ final class ReassignmentPlanner {
                 .filter(voter -> !target.contains(voter) && !voter.equals(self))
                 .min(Comparator.comparing(isCaughtUp::test));
         if (leaving.isPresent()) {
-            return keepsQuorumWithout(leaving.get(), current, self, isCaughtUp)
-                    ? new Step.Change(new Configuration(without(current.voters(), leaving.get()), current.learners()))
-                    : new Step.Wait();
+            return removeVoter(leaving.get(), current, self, isCaughtUp);
         }
         return target.contains(self) ? new Step.Done() : new Step.TransferLeadership();
+    }
+
+    /** Removes a voter once the others can do without it. If it is in the target, a later step adds it again. */
+    static Step removeVoter(ReplicaId voter, Configuration current, ReplicaId self, Predicate<ReplicaId> isCaughtUp) {
+        return keepsQuorumWithout(voter, current, self, isCaughtUp)
+                ? new Step.Change(new Configuration(without(current.voters(), voter), current.learners()))
+                : new Step.Wait();
     }
 
     private static boolean isReplaced(ReplicaId voter, Configuration current, List<ReplicaId> target) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.replication.reassignment;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Agreement;
 import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
@@ -13,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The leader's part in rebuilding a replica. A voter that forgot its log and vote could elect a leader that lacks
- * committed entries, so the group first commits the replica's removal. {@link ReassignmentDriver} then adds it again as
+ * The leader's part in rebuilding a replica. The group first commits the replica's removal, which shows that it can
+ * do without that log. {@link ReassignmentDriver} then adds it again as
  * a learner, and promotes it once it has copied the log.
  */
 public final class ReplicaRelease {
@@ -22,8 +23,15 @@ public final class ReplicaRelease {
 
     /** The response of one replica. */
     public sealed interface Outcome {
-        /** The group no longer counts on anything that the replica has stored. */
-        record Released() implements Outcome {}
+        /**
+         * The group no longer counts on anything that the replica has stored.
+         *
+         * @param isVerified false if the leader could not compare the replica's last committed entry with its own log
+         */
+        record Released(boolean isVerified) implements Outcome {}
+
+        /** The replica has committed an entry that the leader should have, and lacks. */
+        record Diverged(String reason) implements Outcome {}
 
         record Rejected(String reason) implements Outcome {}
 
@@ -43,14 +51,22 @@ public final class ReplicaRelease {
             List<ReplicaId> voters = status.configuration().voters();
             if (status.role() != Role.LEADER || !status.committedInTerm() || replica.equals(status.self())) {
                 outcome.complete(new Outcome.NotLeader());
+                return;
+            }
+            Agreement agreement = group.compareCommitted(lastCommitted);
+            String conflict = "it has committed entry " + lastCommitted.index() + " of term " + lastCommitted.term()
+                    + ", which the leader lacks";
+            if (agreement == Agreement.CONFLICTS) {
+                outcome.complete(new Outcome.Diverged(conflict));
+            } else if (agreement == Agreement.AHEAD) {
+                outcome.complete(new Outcome.Rejected(conflict));
             } else if (intactVoters(group, replica) <= voters.size() / 2) {
                 outcome.complete(new Outcome.Rejected("the other replicas that are in sync and have healthy disks"
                         + " are no majority of the " + voters.size() + " voters"));
-            } else if (!group.hasCommitted(lastCommitted)) {
-                outcome.complete(new Outcome.Rejected("it has committed entry " + lastCommitted.index() + " of term "
-                        + lastCommitted.term() + ", which the leader lacks"));
             } else {
-                group.changeMembership(releasing(status.configuration(), replica), new Completion(outcome));
+                group.changeMembership(
+                        releasing(status.configuration(), replica),
+                        new Completion(outcome, agreement == Agreement.MATCHES));
             }
         });
         return outcome;
@@ -59,8 +75,7 @@ public final class ReplicaRelease {
     /** Counts only those fit to lead: the halted replica may have the only copy of what another has lost. */
     private static long intactVoters(RaftGroup group, ReplicaId without) {
         RaftStatus status = group.status();
-        boolean isIntactVoter = status.configuration().isVoter(status.self())
-                && !group.log().diskState().shouldNotLead();
+        boolean isIntactVoter = status.isVoter() && !group.log().diskState().shouldNotLead();
         return (isIntactVoter ? 1 : 0)
                 + group.peers().stream()
                         .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)
@@ -80,10 +95,10 @@ public final class ReplicaRelease {
                 : new Configuration(current.voters(), ReassignmentPlanner.with(current.learners(), replica));
     }
 
-    private record Completion(CompletableFuture<Outcome> outcome) implements ChangeCallback {
+    private record Completion(CompletableFuture<Outcome> outcome, boolean isVerified) implements ChangeCallback {
         @Override
         public void onCommitted(long index) {
-            outcome.complete(new Outcome.Released());
+            outcome.complete(new Outcome.Released(isVerified));
         }
 
         @Override

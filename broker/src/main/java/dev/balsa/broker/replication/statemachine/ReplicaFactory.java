@@ -10,8 +10,8 @@ public interface ReplicaFactory {
     /** Loads the replica's saved state and starts it. Blocks. */
     void start(PartitionLog log, RaftSettings raft) throws IOException;
 
-    /** Whether the replica is running and part of its group's configuration. */
-    boolean isMember(RaftGroupId group);
+    /** As {@link dev.balsa.raft.runtime.RaftGroup#tryRetire}; true if the replica is not running. */
+    boolean tryRetire(RaftGroupId group);
 
     /** Whether a write of the replica's saved state is in flight that {@link #stop} would not wait for. */
     default boolean isSaving(RaftGroupId group) {

@@ -89,7 +89,6 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     private volatile Checkpoint<S> applied;
     private volatile RaftStatus status;
     private volatile int leadingTerm;
-    private volatile boolean isMember;
 
     /** @param store already {@linkplain StoredState#load loaded} */
     public StateMachineRuntime(
@@ -106,7 +105,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         this.store = store;
         this.applied = store.checkpoint();
         this.status = group.status();
-        this.isMember = status.configuration().isMember(status.self());
+
         this.checkpointer = new StateCheckpointer<>(
                 store,
                 () -> applied,
@@ -190,11 +189,6 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         return leadingTerm;
     }
 
-    /** Whether this replica was in the configuration when the last configuration change committed. Thread-safe. */
-    public boolean isMember() {
-        return isMember;
-    }
-
     /** Makes reads that still use this stopped replica's rows fail, because the rows may be deleted. Thread-safe. */
     public void close() {
         store.close();
@@ -202,7 +196,6 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
 
     private void refreshConfiguration() {
         status = group.status();
-        isMember = status.configuration().isMember(status.self());
     }
 
     private Failure redirect() {

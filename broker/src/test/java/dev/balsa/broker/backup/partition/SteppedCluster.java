@@ -83,6 +83,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -189,6 +190,7 @@ final class SteppedCluster implements ObjectStorage {
                     PartitionSettings.DEFAULT,
                     RaftSettings.DEFAULT,
                     clock,
+                    new Random(id)::nextLong,
                     worker,
                     () -> true,
                     /* state= */ () -> {},

@@ -27,6 +27,7 @@ class ReplicationProbeTest {
         tick += 2;
         RaftStatus status = new RaftStatus(
                 LEADER,
+                Configuration.INITIAL_LOG_ID,
                 Role.LEADER,
                 term,
                 LEADER,
@@ -40,6 +41,7 @@ class ReplicationProbeTest {
                 tick,
                 true,
                 configuration,
+                true,
                 CampaignReason.UNKNOWN);
         PeerStatus peer = new PeerStatus(
                 FOLLOWER, PeerStatus.MemberType.VOTER, matchIndex, ticksSinceContact, false, false, replicating, true);

@@ -15,6 +15,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.membership.Configuration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
@@ -60,11 +61,13 @@ class RecoveryPlannerTest {
         return new Survivor(
                 RaftGroupId.METADATA,
                 id(broker),
+                Configuration.INITIAL_LOG_ID,
                 9,
                 leader,
                 false,
                 halted,
-                voters,
+                voters.contains(id(broker)),
+                Configuration.ofVoters(voters),
                 tail,
                 endOffset,
                 stateIndex,
@@ -111,6 +114,56 @@ class RecoveryPlannerTest {
     }
 
     @Test
+    void laterLogOfAVoterIsNoPartOfAMajority() {
+        Survivor rebuilt = withLog(replica(2, ids(1, 2, 3), 2, new EntryId(2, 1)), 7, false);
+
+        var step = step(RecoveryStep.Force.class, replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)), rebuilt);
+
+        assertEquals(id(1), step.replica());
+        assertEquals(ids(2), step.learners());
+    }
+
+    @Test
+    void voterWhoseRemovalIsNotCommittedCanStillBeElected() {
+        Survivor removed = withLog(replica(1, ids(2, 3), 4, new EntryId(5, 1)), Configuration.INITIAL_LOG_ID, true);
+        Survivor lagging = replica(2, ids(1, 2, 3, 4), 2, new EntryId(2, 1));
+
+        assertEquals(List.of(), plan(removed, lagging, replica(3, ids(1, 2, 3, 4), 2, new EntryId(2, 1))));
+    }
+
+    @Test
+    void survivorsThatCouldElectASecondLeaderWhileTheyCatchUpKeepTheirVotes() {
+        Survivor learner = replica(4, ids(1, 2, 3), 4, new EntryId(5, 1));
+
+        var step = step(
+                RecoveryStep.Force.class,
+                learner,
+                replica(2, ids(1, 2), 4, new EntryId(4, 1)),
+                replica(3, ids(1, 2), 4, new EntryId(4, 1)));
+
+        assertEquals(id(4), step.replica());
+        assertEquals(ids(2, 3), step.voters());
+        assertEquals(List.of(), step.learners());
+    }
+
+    private static Survivor withLog(Survivor of, long logId, boolean mayCampaign) {
+        return new Survivor(
+                of.group(),
+                of.id(),
+                logId,
+                of.term(),
+                null,
+                false,
+                false,
+                mayCampaign,
+                of.configuration(),
+                of.tail(),
+                of.endOffset(),
+                0,
+                0);
+    }
+
+    @Test
     void halfIsNotAMajority() {
         assertEquals(id(1), source(replica(1, ids(1, 2), 4, new EntryId(4, 1))));
     }
@@ -152,11 +205,10 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void partlyRestoredVoterIsNoPartOfAMajority() {
-        step(
-                RecoveryStep.Force.class,
-                replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)),
-                replica(2, List.of(), 2, new EntryId(2, 1)));
+    void partlyRestoredVoterIsPartOfAMajority() {
+        assertEquals(
+                List.of(),
+                plan(replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)), replica(2, List.of(), 2, new EntryId(2, 1))));
     }
 
     @Test
@@ -167,7 +219,8 @@ class RecoveryPlannerTest {
     }
 
     private static SortedMap<RaftGroupId, LogTruncation> truncations() {
-        var survivor = new Survivor(PARTITION, id(1), 1, null, false, false, FIVE, committed(4), 4, 0, 0);
+        var survivor = new Survivor(
+                PARTITION, id(1), 0, 1, null, false, false, true, Configuration.ofVoters(FIVE), committed(4), 4, 0, 0);
         var planner = new RecoveryPlanner(
                 imageWithTopic("t"),
                 List.of(
@@ -186,7 +239,20 @@ class RecoveryPlannerTest {
 
     @Test
     void recoveryWaitsForTheMetadataOfGroupCoordinatorsOnly() {
-        var coordinator = new Survivor(PARTITION, id(1), 1, id(1), true, false, ids(1), committed(1), 0, 0, 0);
+        var coordinator = new Survivor(
+                PARTITION,
+                id(1),
+                0,
+                1,
+                id(1),
+                true,
+                false,
+                true,
+                Configuration.ofVoters(ids(1)),
+                committed(1),
+                0,
+                0,
+                0);
         var planner = new RecoveryPlanner(
                 imageWithTopic(GroupTopic.NAME),
                 List.of(

@@ -62,6 +62,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -157,6 +158,7 @@ class ReplicaLifecycleTest {
                     PartitionSettings.DEFAULT,
                     RaftSettings.DEFAULT,
                     System::nanoTime,
+                    new Random(1)::nextLong,
                     work::add,
                     () -> caughtUp,
                     /* state= */ () -> {},

@@ -43,6 +43,7 @@ class LeaderBalancerTest {
     private @Nullable ReplicaId run(int seconds) {
         RaftStatus status = new RaftStatus(
                 SELF,
+                Configuration.INITIAL_LOG_ID,
                 Role.LEADER,
                 term,
                 SELF,
@@ -56,6 +57,7 @@ class LeaderBalancerTest {
                 0,
                 true,
                 Configuration.ofVoters(TARGET),
+                true,
                 CampaignReason.UNKNOWN);
         ReplicaId successor = null;
         for (int i = 0; i < seconds && successor == null; i++) {

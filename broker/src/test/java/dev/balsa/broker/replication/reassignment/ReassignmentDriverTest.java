@@ -28,6 +28,7 @@ class ReassignmentDriverTest {
     private static final List<ReplicaId> TARGET = List.of(PREFERRED, SELF);
     private static final RaftStatus LEADING = new RaftStatus(
             SELF,
+            Configuration.INITIAL_LOG_ID,
             Role.LEADER,
             1,
             SELF,
@@ -41,6 +42,7 @@ class ReassignmentDriverTest {
             0,
             true,
             Configuration.ofVoters(TARGET),
+            true,
             CampaignReason.UNKNOWN);
     private static final PeerStatus IN_SYNC =
             new PeerStatus(PREFERRED, PeerStatus.MemberType.VOTER, 1, 0, true, false, true, true);

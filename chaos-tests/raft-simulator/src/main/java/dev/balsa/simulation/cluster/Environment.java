@@ -12,7 +12,7 @@ import java.util.List;
  * @param voters number of voters, nodes {@code 0..voters-1}
  * @param learners number of learners, numbered after the voters
  * @param observers number of non-members that replicate, numbered after the learners
- * @param spares number of uninitialized nodes waiting to be added, numbered last
+ * @param spares number of nodes without a configuration, waiting to be added, numbered last
  * @param clockRates each node's tick length relative to {@link #TICK_US}
  * @param hasState whether there is a state machine, so that snapshots carry data
  * @param safetyUs duration of the fault phase
@@ -127,8 +127,7 @@ public record Environment(
                 /* maxAppendBytes= */ random.pick(List.of(1, 500, 4_000, 64_000)),
                 /* maxInFlightBytes= */ random.pick(List.of(2_000, 8_000, 256_000)),
                 /* maxUncommittedBytes= */ random.pick(List.of(6_000, 30_000, 1_000_000)),
-                /* cacheBytes= */ random.pick(List.of(0, 1_000, 50_000)),
-                /* isInitialVoter= */ false);
+                /* cacheBytes= */ random.pick(List.of(0, 1_000, 50_000)));
     }
 
     private static List<Double> drawClockRates(Randomness random, int nodes) {

@@ -1,5 +1,6 @@
 package dev.balsa.simulation.cluster;
 
+import dev.balsa.raft.core.Input;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.Arrays;
@@ -14,20 +15,19 @@ final class MessageSampler {
 
     private final Randomness random;
     private final int nodes;
-    private final @Nullable RaftMessage[] sample;
+    private final Input.@Nullable Received[] sample;
 
     MessageSampler(Randomness random, int nodes) {
         this.random = random;
         this.nodes = nodes;
-        this.sample = new @Nullable RaftMessage[nodes * nodes * KINDS * SAMPLE];
+        this.sample = new Input.@Nullable Received[nodes * nodes * KINDS * SAMPLE];
     }
 
     /** Returns an earlier message of the same type on this link, or null. May add this one to the sample. */
-    @Nullable
-    RaftMessage sampleEarlier(int from, int to, RaftMessage message) {
-        int begin = ((from * nodes + to) * KINDS + kind(message)) * SAMPLE;
+    Input.@Nullable Received sampleEarlier(int from, int to, Input.Received message) {
+        int begin = ((from * nodes + to) * KINDS + kind(message.message())) * SAMPLE;
         int at = begin + random.between(0, SAMPLE - 1);
-        RaftMessage earlier = sample[at];
+        Input.Received earlier = sample[at];
         if (earlier == null || random.chance(SAMPLE_RATE)) {
             sample[at] = message;
         }

@@ -4,10 +4,13 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +20,22 @@ public final class SimCluster {
     private final List<SimNode> nodes = new ArrayList<>();
     private final SimNetwork network;
     private final Randomness identities;
-    /** The final contents of each lost disk, by replica. */
-    private final SortedMap<ReplicaId, LogImage> lost = new TreeMap<>();
+    /** The replicas whose disks were lost. */
+    private final SortedSet<ReplicaId> lost = new TreeSet<>();
+
+    /** The final contents of each log that was deleted or lost. */
+    private final Map<Voter, LogImage> formerLogs = new HashMap<>();
+
+    /** One log of a replica, which is what holds a vote. */
+    public record Voter(ReplicaId replica, long logId) {
+        public static Voter of(SimNode node) {
+            return new Voter(node.id(), node.logId());
+        }
+
+        public static Voter in(Configuration configuration, ReplicaId replica) {
+            return new Voter(replica, configuration.logIdOf(replica));
+        }
+    }
 
     public SimCluster(SimContext context) {
         this.context = context;
@@ -72,13 +89,13 @@ public final class SimCluster {
 
     /** Whether the replica's disk was lost. */
     public boolean isLost(ReplicaId id) {
-        return lost.containsKey(id);
+        return lost.contains(id);
     }
 
-    /** The replica's durable log, as of the loss if its disk was lost. Null for an unknown replica. */
-    public @Nullable LogImage diskLog(ReplicaId id) {
-        SimNode node = node(id);
-        return node == null ? lost.get(id) : node.disk().log();
+    /** The voter's durable log, as of the loss if it was lost. Null for an unknown voter. */
+    public @Nullable LogImage diskLog(Voter voter) {
+        SimNode node = node(voter.replica());
+        return node != null && node.logId() == voter.logId() ? node.disk().log() : formerLogs.get(voter);
     }
 
     /**
@@ -116,20 +133,32 @@ public final class SimCluster {
                         && log.termAt(index) == leader.log().termAt(index));
     }
 
-    /** Wipes the node's disk. The node returns as a new, uninitialized replica. */
+    /** Wipes the node's disk. The node returns as a new replica without a configuration. */
     public void loseDisk(SimNode node) {
-        if (node.state() != SimNode.State.DOWN) {
-            node.crash(true);
-        }
-        lost.put(node.id(), node.disk().log());
-        node.loseDisk(newIdentity(node.number()));
+        lost.add(node.id());
+        loseLog(node, newIdentity(node.number()));
         network.onReplicaIdChanged(node);
         context.reached(RareState.DISK_LOST);
     }
 
+    /** Deletes the log of a running node and starts an empty one, as a broker does in a move and back, or a rebuild. */
+    public void deleteLog(SimNode node) {
+        loseLog(node, node.id());
+        node.start();
+        context.reached(RareState.LOG_DELETED);
+    }
+
+    private void loseLog(SimNode node, ReplicaId successor) {
+        if (node.state() != SimNode.State.DOWN) {
+            node.crash(true);
+        }
+        formerLogs.put(Voter.of(node), node.disk().log());
+        node.loseLog(successor, identities.nextLong());
+    }
+
     /** The replicas whose disks were lost. */
     public Set<ReplicaId> lost() {
-        return lost.keySet();
+        return Collections.unmodifiableSet(lost);
     }
 
     /** The leader with the highest term, or null. */

@@ -136,13 +136,14 @@ public final class SimNetwork {
             reportConnectionRefused(from, to);
             return;
         }
-        schedule(from, to, send.message());
+        Input.Received message = new Input.Received(from.id(), from.logId(), send.message());
+        schedule(from, to, message);
         if (random.chance(strongest(Impairment.Kind.DUPLICATION))) {
             context.reached(RareState.MESSAGE_DUPLICATED);
             long laterUs = latencyUs(from, to) + random.between(0, random.chance(0.8) ? 500_000 : 8_000_000);
-            arriveIn(laterUs, from, to, send.message());
+            arriveIn(laterUs, from, to, message);
         }
-        RaftMessage earlier = sampler.sampleEarlier(from.number(), to.number(), send.message());
+        Input.Received earlier = sampler.sampleEarlier(from.number(), to.number(), message);
         if (earlier != null && random.chance(strongest(Impairment.Kind.REPLAY))) {
             context.reached(RareState.MESSAGE_REPLAYED);
             arriveIn(latencyUs(from, to), from, to, earlier);
@@ -182,9 +183,9 @@ public final class SimNetwork {
         }
     }
 
-    private void schedule(SimNode from, SimNode to, RaftMessage message) {
+    private void schedule(SimNode from, SimNode to, Input.Received message) {
         long atUs = context.queue().nowUs() + latencyUs(from, to);
-        int connection = message instanceof RaftMessage.AppendEntries ? 1 : 0;
+        int connection = message.message() instanceof RaftMessage.AppendEntries ? 1 : 0;
         long[] last = lastArrivalUs[from.number()][to.number()];
         long reorderingUs = (long) strongest(Impairment.Kind.REORDERING);
         if (reorderingUs > 0) {
@@ -199,9 +200,9 @@ public final class SimNetwork {
         arriveIn(atUs - context.queue().nowUs(), from, to, message);
     }
 
-    private void arriveIn(long delayUs, SimNode from, SimNode to, RaftMessage message) {
+    private void arriveIn(long delayUs, SimNode from, SimNode to, Input.Received received) {
         int process = to.process();
-        ReplicaId sender = from.id();
+        RaftMessage message = received.message();
         ReplicaId receiver = to.id();
         context.queue().in(delayUs, () -> {
             if (!to.id().equals(receiver)) {
@@ -219,7 +220,7 @@ public final class SimNetwork {
                 context.reached(RareState.MESSAGE_OUTLIVED_CRASH);
             }
             context.trace().record(to.number(), "receive", Digests.of(message), new Arrival(from.number(), message));
-            to.offer(new Input.Received(sender, message));
+            to.offer(received);
         });
     }
 

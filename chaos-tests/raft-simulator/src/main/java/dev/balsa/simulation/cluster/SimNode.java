@@ -53,6 +53,7 @@ public final class SimNode implements SimDisk.Owner {
     private final SimContext context;
     private final int number;
     private ReplicaId id;
+    private long logId = Configuration.INITIAL_LOG_ID;
     private final Environment.Host config;
     private final Randomness random;
     private final SimDisk disk;
@@ -102,6 +103,11 @@ public final class SimNode implements SimDisk.Owner {
 
     public ReplicaId id() {
         return id;
+    }
+
+    /** The id of the node's current log, which changes whenever the node loses its log. */
+    public long logId() {
+        return logId;
     }
 
     public State state() {
@@ -198,6 +204,7 @@ public final class SimNode implements SimDisk.Owner {
             return new RaftCore(
                     settings.withFirstElectionTicks(firstElectionTicks),
                     id,
+                    logId,
                     recovered,
                     new SimEntryFactory(),
                     coreRandom,
@@ -232,11 +239,16 @@ public final class SimNode implements SimDisk.Owner {
         }
     }
 
-    /** Wipes the disk and assigns a new replica id. The node must be down. */
-    void loseDisk(ReplicaId successor) {
+    /** Replaces the log by an empty one, and the replica id too if the disk was lost. The node must be down. */
+    void loseLog(ReplicaId successor, long successorLogId) {
         context.trace()
-                .record(number, "wiped", successor.incarnation().hashCode(), id + " is succeeded by " + successor);
+                .record(
+                        number,
+                        "wiped",
+                        successorLogId,
+                        id + " is succeeded by " + successor + " with log " + successorLogId);
         id = successor;
+        logId = successorLogId;
         disk.wipe();
         log = disk.log().copy();
     }
@@ -409,7 +421,7 @@ public final class SimNode implements SimDisk.Owner {
         if (input instanceof Input.ConnectionRefused(ReplicaId peer)) {
             sessions.onConnectionRefused(peer.brokerId());
         }
-        boolean isConsumed = input instanceof Input.Received(ReplicaId from, RaftMessage.Liveness message)
+        boolean isConsumed = input instanceof Input.Received(ReplicaId from, long _, RaftMessage.Liveness message)
                 && sessions.onMessage(new Route(GROUP, id, from), message);
         if (!isConsumed) {
             step(running, input);
@@ -435,6 +447,9 @@ public final class SimNode implements SimDisk.Owner {
             submitWrite(before, after, write);
         }
         status = after;
+        if (after.configuration().isVoter(id) && !after.isVoter()) {
+            context.reached(RareState.FORMER_LOG_NAMED_AS_VOTER);
+        }
         if (effects.isRoleChanged()) {
             context.trace().record(number, "role", after.term(), after.role() + " in term " + after.term());
         }

@@ -41,7 +41,7 @@ final class CommitNeedsDurableMajority extends Invariant implements CommittedLog
         List<ReplicaId> voters = configuration.voters();
         int holders = 0;
         for (ReplicaId voter : voters) {
-            LogImage onDisk = cluster.diskLog(voter);
+            LogImage onDisk = cluster.diskLog(SimCluster.Voter.in(configuration, voter));
             if (onDisk != null && onDisk.termAt(entry.index()) == entry.term()) {
                 holders++;
             }

@@ -45,7 +45,7 @@ final class ElectionSafety extends Invariant {
         Entry earlier = node.log().configurationBefore(changedAt);
         Configuration held = earlier == null ? null : earlier.configuration();
         Configuration previous = held == null ? node.log().snapshot().configuration() : held;
-        return after.configuration().isVoter(node.id())
-                || (changedAt > before.commitIndex() && previous.isVoter(node.id()));
+        return after.configuration().isVoter(node.id(), node.logId())
+                || (changedAt > before.commitIndex() && previous.isVoter(node.id(), node.logId()));
     }
 }

@@ -1,16 +1,16 @@
 package dev.balsa.simulation.invariant;
 
-import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.simulation.cluster.SimCluster.Voter;
 import dev.balsa.simulation.cluster.SimContext;
 import dev.balsa.simulation.cluster.SimEntryFactory;
 import dev.balsa.simulation.cluster.SimNode;
 import dev.balsa.simulation.oracle.CommittedLog;
 import java.util.Arrays;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * I13: the log base never decreases or exceeds the commit index, and its snapshot (term, offset, configuration, state)
@@ -19,8 +19,8 @@ import java.util.TreeMap;
 final class LogStart extends Invariant {
     private final SimContext context;
     private final CommittedLog committed;
-    /** The log base of each replica, which must survive crashes. */
-    private final SortedMap<ReplicaId, Long> starts = new TreeMap<>();
+    /** The log base of each log, which must survive crashes. */
+    private final Map<Voter, Long> starts = new HashMap<>();
 
     LogStart(SimContext context, CommittedLog committed) {
         super("I13");
@@ -51,7 +51,7 @@ final class LogStart extends Invariant {
     private void check(SimNode node) {
         SnapshotMetadata snapshot = node.disk().log().snapshot();
         long index = snapshot.id().index();
-        Long before = starts.put(node.id(), index);
+        Long before = starts.put(Voter.of(node), index);
         if (before != null && before == index) {
             return;
         }

@@ -6,8 +6,11 @@ import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.message.RaftMessage;
+import dev.balsa.simulation.cluster.SimCluster.Voter;
 import dev.balsa.simulation.cluster.SimNode;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -16,8 +19,8 @@ import java.util.TreeMap;
  * votes that were sent, counted or persisted.
  */
 final class OneVotePerTerm extends Invariant {
-    /** By voter, then by term. A host whose disk was lost is another voter. */
-    private final SortedMap<ReplicaId, SortedMap<Integer, ReplicaId>> votes = new TreeMap<>();
+    /** By voter, then by term. A host that has lost its log is another voter. */
+    private final Map<Voter, SortedMap<Integer, ReplicaId>> votes = new HashMap<>();
 
     OneVotePerTerm() {
         super("I2");
@@ -43,7 +46,8 @@ final class OneVotePerTerm extends Invariant {
         List<ReplicaId> voters = status.configuration().voters();
         int granted = 0;
         for (ReplicaId voter : voters) {
-            if (leader.id().equals(votesOf(voter).get(status.term()))) {
+            if (leader.id()
+                    .equals(votesOf(Voter.in(status.configuration(), voter)).get(status.term()))) {
                 granted++;
             }
         }
@@ -61,12 +65,12 @@ final class OneVotePerTerm extends Invariant {
         }
     }
 
-    private SortedMap<Integer, ReplicaId> votesOf(ReplicaId voter) {
+    private SortedMap<Integer, ReplicaId> votesOf(Voter voter) {
         return votes.computeIfAbsent(voter, id -> new TreeMap<>());
     }
 
     private void recordVote(SimNode node, int term, ReplicaId candidate) {
-        ReplicaId first = votesOf(node.id()).putIfAbsent(term, candidate);
+        ReplicaId first = votesOf(Voter.of(node)).putIfAbsent(term, candidate);
         if (first != null && !first.equals(candidate)) {
             throw violated("n" + node.number() + " votes for " + candidate + " and for " + first + " in term " + term);
         }

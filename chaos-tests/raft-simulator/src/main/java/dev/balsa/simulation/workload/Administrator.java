@@ -14,20 +14,29 @@ import org.jspecify.annotations.Nullable;
  * Submits membership changes to the current leader: randomly during churn, and to replace a replica after a disk loss.
  * It does not wait for results and relies on the leader to reject invalid requests, but never requests a configuration
  * without a live majority.
+ *
+ * <p>In half of the runs, churn also works as brokers do: it moves the group to random sets of hosts, down to a single
+ * one, and a replica whose removal is committed deletes its log and may later be added again.
  */
 public final class Administrator {
     private static final long INTERVAL_MIN_US = 30_000;
     private static final long INTERVAL_MAX_US = 400_000;
-    private static final int MIN_VOTERS = 2;
+
+    private static final long MOVE_INTERVAL_MAX_US = 100_000;
     private static final int MAX_VOTERS = 7;
     /** Fraction of requests that the leader must reject. */
     private static final double ILLEGAL_SHARE = 0.1;
+
+    /** For each check, the probability that a removed replica deletes its log. */
+    private static final double DELETION_CHANCE = 0.5;
 
     private final SimCluster cluster;
     private final Randomness random;
     /** Numbers of the hosts whose disk was lost. */
     private final List<Integer> wiped = new ArrayList<>();
 
+    private final boolean movesLikeBrokers;
+    private List<SimNode> moveTarget = List.of();
     private int churning;
     private boolean isDue;
     private boolean wasUsed;
@@ -36,6 +45,7 @@ public final class Administrator {
     public Administrator(SimCluster cluster) {
         this.cluster = cluster;
         this.random = Randomness.stream(cluster.context().seed(), "administrator");
+        this.movesLikeBrokers = random.chance(0.5);
     }
 
     /** @return an action that stops the churn */
@@ -74,7 +84,11 @@ public final class Administrator {
         wasUsed = true;
         if (!isDue) {
             isDue = true;
-            cluster.context().queue().in(random.between(INTERVAL_MIN_US, INTERVAL_MAX_US), this::act);
+            cluster.context()
+                    .queue()
+                    .in(
+                            random.between(INTERVAL_MIN_US, movesLikeBrokers ? MOVE_INTERVAL_MAX_US : INTERVAL_MAX_US),
+                            this::act);
         }
     }
 
@@ -88,11 +102,59 @@ public final class Administrator {
             return;
         }
         Configuration current = leader.status().configuration();
-        List<Configuration> choices =
-                churning > 0 && random.chance(0.5) ? randomChanges(current) : repairChanges(current);
+        boolean isMoving =
+                churning > 0 && movesLikeBrokers && membersOf(current).stream().noneMatch(cluster::isLost);
+        if (isMoving) {
+            deleteRemovedLogs(leader);
+        }
+        List<Configuration> choices = isMoving && random.chance(0.9)
+                ? moveChanges(current)
+                : churning > 0 && random.chance(0.5) ? randomChanges(current) : repairChanges(current);
         if (!choices.isEmpty()) {
             leader.offer(new Input.ChangeMembership(nextToken++, random.pick(choices)));
         }
+    }
+
+    /** A log that holds a later configuration than the leader's may have been added again. */
+    private void deleteRemovedLogs(SimNode leader) {
+        long changedAt = leader.log().lastConfigurationIndex();
+        if (!leader.status().committedInTerm() || changedAt > leader.status().commitIndex()) {
+            return;
+        }
+        for (SimNode node : cluster.nodes()) {
+            if (node != leader
+                    && node.state() == SimNode.State.RUNNING
+                    && !leader.status().configuration().isMember(node.id())
+                    && node.log().lastConfigurationIndex() <= changedAt
+                    && node.disk().log().lastConfigurationIndex() <= changedAt
+                    && random.chance(DELETION_CHANCE)) {
+                cluster.deleteLog(node);
+            }
+        }
+    }
+
+    /** Adds all hosts of the target before it removes the others, and then draws another target. */
+    private List<Configuration> moveChanges(Configuration current) {
+        List<ReplicaId> target = moveTarget.stream().map(SimNode::id).toList();
+        List<Configuration> choices = new ArrayList<>();
+        for (ReplicaId replica : target) {
+            if (!current.isMember(replica)) {
+                choices.add(withLearner(current, replica));
+            } else if (!current.isVoter(replica)) {
+                choices.add(withVoter(without(current, replica), replica));
+            }
+        }
+        if (choices.isEmpty() && !target.isEmpty()) {
+            membersOf(current).stream()
+                    .filter(member -> !target.contains(member))
+                    .forEach(member -> choices.add(without(current, member)));
+        }
+        if (choices.isEmpty()) {
+            List<SimNode> hosts = new ArrayList<>(cluster.nodes());
+            random.shuffle(hosts);
+            moveTarget = hosts.subList(0, random.between(1, Math.min(hosts.size(), 3)));
+        }
+        return choices;
     }
 
     private List<Configuration> repairChanges(Configuration current) {
@@ -114,7 +176,7 @@ public final class Administrator {
     }
 
     private List<Configuration> randomChanges(Configuration current) {
-        boolean mayRemoveVoter = current.voters().size() > MIN_VOTERS
+        boolean mayRemoveVoter = current.voters().size() > (movesLikeBrokers ? 1 : 2)
                 && current.voters().stream().noneMatch(cluster::isLost);
         if (mayRemoveVoter && random.chance(ILLEGAL_SHARE)) {
             return illegalChanges(current);

@@ -353,6 +353,7 @@ class InvariantsCanFailTest {
     private static RaftStatus withConfiguration(RaftStatus of, Configuration by) {
         return new RaftStatus(
                 of.self(),
+                of.logId(),
                 of.role(),
                 of.term(),
                 of.votedFor(),
@@ -366,6 +367,7 @@ class InvariantsCanFailTest {
                 of.quorumTick(),
                 of.committedInTerm(),
                 by,
+                of.mayCampaign(),
                 CampaignReason.UNKNOWN);
     }
 
@@ -373,6 +375,7 @@ class InvariantsCanFailTest {
             RaftStatus of, Role role, int term, @Nullable ReplicaId leader, long lastIndex, long commitIndex) {
         return new RaftStatus(
                 of.self(),
+                of.logId(),
                 role,
                 term,
                 of.votedFor(),
@@ -386,6 +389,7 @@ class InvariantsCanFailTest {
                 of.quorumTick(),
                 of.committedInTerm(),
                 of.configuration(),
+                of.mayCampaign(),
                 CampaignReason.UNKNOWN);
     }
 

@@ -1,0 +1,168 @@
+package dev.balsa.chaos.scripted;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.replication.reassignment.ReplicaRelease;
+import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
+import dev.balsa.chaos.simulated.ScriptedBroker;
+import dev.balsa.chaos.simulated.ScriptedCluster;
+import dev.balsa.log.directory.StoreLayout;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.EntryId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A broker deletes the files of a replica only if the leader is known to have its committed entries. */
+class DivergedReplicaTest {
+    private static final String LARGE = "x".repeat(600_000);
+
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .option("auto.leader.rebalance.enable", "false")
+            .startAll();
+
+    @BeforeEach
+    void createTopic() {
+        cluster.via(1).createTopicOn("t", List.of(1, 2, 3), Map.of("segment.bytes", "1MiB"));
+        cluster.eventually(() -> cluster.via(1).produce("t", 0, "before"));
+        cluster.awaitHealthy();
+    }
+
+    @Test
+    void divergedReplicasKeepTheirFilesAndStayInHealthUntilTheOperatorRemovesThem() throws IOException {
+        splitTheGroup();
+        awaitDivergence(1, "topics/t-0 has committed records that the leader lacks");
+
+        // A snapshot could now replace the logs without any comparison.
+        advanceLogStart(3);
+        cluster.broker(1).cutPower();
+        cluster.start(1);
+        cluster.advance(Duration.ofMinutes(2));
+        for (int id : List.of(1, 2)) {
+            assertTrue(divergences(id).contains("topics/t-0"), divergences(id));
+            assertFalse(cluster.broker(id).runsReplica("t-0"));
+        }
+
+        cluster.via(3).reassign("t", 0, List.of(3));
+        awaitDivergence(1, "orphans/t-0 holds a former replica");
+        awaitDivergence(2, "orphans/t-0 holds a former replica");
+        cluster.via(3).reassign("t", 0, List.of(3, 1, 2));
+        cluster.broker(2).cutPower();
+        cluster.start(2);
+        cluster.await(
+                "the replicas are copied",
+                () -> status(3).configuration().voters().size() == 3);
+        for (int id : List.of(1, 2)) {
+            ScriptedBroker broker = cluster.broker(id);
+            assertTrue(divergences(id).contains("orphans/t-0"), divergences(id));
+            assertTrue(holds(broker, "orphans/t-0", "only on the majority"));
+            StoreLayout.deleteDirectory(broker.disk(), broker.path("orphans/t-0"));
+        }
+        cluster.awaitHealthy();
+    }
+
+    @Test
+    void replicaThatTheLeaderCannotCompareIsRebuiltButKeepsItsFiles() throws IOException {
+        cluster.advance(Duration.ofSeconds(10));
+        cluster.stop(3);
+        cluster.eventually(() ->
+                cluster.via(1).transferLeadership("t", 0, status(1).role() == Role.LEADER ? 2 : 1));
+        advanceLogStart(1);
+        cluster.await("both have deleted the term", () -> status(2).baseIndex() > 4);
+        cluster.isolate(3);
+        cluster.broker(3).launch();
+        cluster.await("the replica runs", () -> cluster.broker(3).runsReplica("t-0"));
+
+        cluster.broker(3).halt("t-0", Integer.MAX_VALUE);
+        cluster.advance(Duration.ofSeconds(20));
+        cluster.heal();
+
+        cluster.awaitHealthy();
+        assertTrue(holds(cluster.broker(3), "orphans/t-0", "before"));
+        assertTrue(cluster.via(3).health().getWarningsList().toString().contains("moved to orphans/"));
+    }
+
+    @Test
+    void releaseComparesTheLastCommittedEntry() {
+        RaftStatus first = status(1);
+        cluster.eventually(() -> cluster.via(1).transferLeadership("t", 0, 2));
+        cluster.eventually(() -> cluster.via(1).transferLeadership("t", 0, 1));
+        advanceLogStart(1);
+        RaftStatus leader = status(1);
+
+        assertInstanceOf(Outcome.Diverged.class, release(leader.commitIndex(), first.term()));
+        assertInstanceOf(Outcome.Diverged.class, release(leader.commitIndex() + 1, leader.term()));
+        assertInstanceOf(Outcome.Diverged.class, release(1, leader.term() + 1));
+        assertInstanceOf(Outcome.Rejected.class, release(leader.commitIndex() + 1, leader.term() + 1));
+        assertEquals(new Outcome.Released(false), release(first.commitIndex(), first.term()));
+        cluster.awaitHealthy();
+        assertEquals(new Outcome.Released(true), release(leader.baseIndex() - 1, leader.term()));
+    }
+
+    /** Broker 3 takes over with a log that lacks a committed record. */
+    private void splitTheGroup() {
+        cluster.isolate(3);
+        cluster.eventually(() -> cluster.via(1).produce("t", 0, "only on the majority"));
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.broker(1).expectHalts();
+        cluster.broker(2).expectHalts();
+        cluster.broker(3).seizeLeadership("t-0");
+        cluster.await("broker 3 leads", () -> status(3).committedInTerm());
+        cluster.heal();
+    }
+
+    private void advanceLogStart(int broker) {
+        long before = status(broker).lastIndex();
+        cluster.eventually(() -> cluster.via(broker).alterTopic("t", "retention.bytes", "1"));
+        for (int i = 0; i < 8; i++) {
+            cluster.eventually(() -> cluster.via(broker).produce("t", 0, LARGE));
+        }
+        cluster.await("retention", () -> status(broker).baseIndex() > before + 3);
+    }
+
+    private Outcome release(long index, int term) {
+        var outcome = ReplicaRelease.release(
+                cluster.broker(1).replica("t-0"), status(3).self(), new EntryId(index, term));
+        cluster.await("the leader responds", outcome::isDone);
+        return outcome.resultNow();
+    }
+
+    private static boolean holds(ScriptedBroker broker, String directory, String value) throws IOException {
+        for (String name : broker.disk().list(broker.path(directory))) {
+            try (var file = broker.disk().open(broker.path(directory).resolve(name))) {
+                var bytes = ByteBuffer.allocate((int) file.size());
+                file.read(bytes, 0);
+                if (name.endsWith(".log") && new String(bytes.array(), StandardCharsets.ISO_8859_1).contains(value)) {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    private void awaitDivergence(int broker, String text) {
+        cluster.eventually(() -> assertTrue(divergences(broker).contains(text), divergences(broker)));
+    }
+
+    private String divergences(int broker) {
+        return cluster.via(3).health().getProblemsList().stream()
+                .filter(problem -> problem.getKind().equals("DIVERGED") && problem.getBrokerId() == broker)
+                .map(problem -> problem.getMessage())
+                .collect(Collectors.joining("\n"));
+    }
+
+    private RaftStatus status(int broker) {
+        return cluster.broker(broker).replica("t-0").status();
+    }
+}
