@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.log.io.ObjectStore;
@@ -363,7 +364,7 @@ final class Bucket {
                 successor.returnedBackups.add(ObjectKeys.backupId(key));
             }
         }
-        backups.keySet().removeIf(id -> deletedBackups.contains(id) && hiddenBackups.contains(id));
+        backups.keySet().removeIf(id -> coverage.allows(Allowance.RETURNED_BACKUP, deletedBackups.contains(id) && hiddenBackups.contains(id)));
         if (backups.values().stream().anyMatch(needed -> needed.contains(key))) {
             throw Invariant.BACKUP_OBJECTS.violation(key + " was deleted, although a backup needs it");
         }

@@ -107,6 +107,7 @@ final class BucketAudit extends ScriptedClient {
                         || bucket.shows(keys.manifest(id))
                         || bucket.shows(ObjectKeys.otherCopy(keys.manifest(id)).orElseThrow()))
                 .findFirst()
+                .filter(_ -> context.coverage().allows(Allowance.RETURNED_BACKUP, /* applies= */ true))
                 .ifPresentOrElse(
                         id -> ask(
                                 BackupServiceGrpc.getDeleteBackupMethod(),

@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.client.TopicPartition;
@@ -158,8 +159,7 @@ final class ScrubCheck {
     private void scrub() {
         state().backups().forEach(manifest -> covered.add(id(manifest)));
         SegmentObject.listedBy(cluster.machines()).stream()
-                // The scrub takes up a topic once its restore has ended, and it serves clients.
-                .filter(segment -> !state().isRestoring(segment.partition().topic()))
+                .filter(segment -> !cluster.world().coverage().allows(Allowance.NO_SCRUB_DURING_RESTORE, state().isRestoring(segment.partition().topic())))
                 .forEach(segment -> covered.add(segment.logKey()));
         operator.ask(
                 BackupServiceGrpc.getScrubStoreMethod(),

@@ -58,9 +58,9 @@ final class SimulatedAdmin extends RawClient {
         this.isFaultActive = isFaultActive;
     }
 
-    /** Whether a wait for health has used up half of its time. */
+    /** Whether a wait for health has used up half of its time, so that the caller should start no move. */
     boolean hasWaitedLong() {
-        return waiters.stream().anyMatch(waiter -> waiter.deadlineMs() - process.nowMs() < WAIT_TIMEOUT_MS / 2);
+        return context.coverage().allows(Allowance.MOVES_SUSPENDED_FOR_HEALTH, waiters.stream().anyMatch(waiter -> waiter.deadlineMs() - process.nowMs() < WAIT_TIMEOUT_MS / 2));
     }
 
     /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */
@@ -195,8 +195,12 @@ final class SimulatedAdmin extends RawClient {
         if (isFaultActive.getAsBoolean()) {
             earliestDeadlineMs = deadlineMs();
         }
-        waiting.forEach(waiter -> failAfter(
-                Math.max(waiter.deadlineMs(), earliestDeadlineMs), "the cluster did not become healthy", cause));
+        for (Waiter waiter : waiting) {
+            boolean isExtended = process.nowMs() > waiter.deadlineMs() && process.nowMs() <= earliestDeadlineMs;
+            if (!context.coverage().allows(Allowance.HEALTH_WAIT_AFTER_OBJECT_FAULT, isExtended)) {
+                failAfter(waiter.deadlineMs(), "the cluster did not become healthy", cause);
+            }
+        }
         endIteration();
     }
 

@@ -89,7 +89,7 @@ public final class BackupLoad {
     }
 
     boolean hasReturned(String backupId) {
-        return hasReturned.test(backupId);
+        return coverage.allows(Allowance.RETURNED_BACKUP, hasReturned.test(backupId));
     }
 
     /** Whether an operator has asked to delete the backup. */

@@ -108,6 +108,14 @@ final class DrainedQueue {
         return vanished;
     }
 
+    /** A record that was only returned counts as never delivered, so compaction may remove it without a trace. */
+    Set<Position> compactedAfterReturn(List<QueueAttempt> attempts) {
+        Set<Position> compacted = vanished(attempts);
+        compacted.removeAll(records.keySet());
+        compacted.removeAll(positions(attempts, attempt -> attempt.count() > 1 || !attempt.mayBeReturned()));
+        return queue.cleanup() == QueueLoad.Cleanup.COMPACTION ? compacted : Set.of();
+    }
+
     /** @param attempts all deliveries since the queue was created */
     List<String> violations(List<QueueAttempt> attempts) {
         List<String> wrong = wrongRecords(attempts);
@@ -144,11 +152,7 @@ final class DrainedQueue {
         long mayBeDropped = queue.readCommitted() ? 0 : uncommitted;
         expect(wrong, "dropped", counts.getDropped(), drops ? kept : 0, drops ? offsets : mayBeDropped);
         expect(wrong, "expired", counts.getExpired(), 0, removed);
-        // A record that was only given back counts as never delivered, so compaction may remove it without a trace.
-        Set<Position> counted = positions(attempts, attempt -> attempt.count() > 1 || !attempt.mayBeReturned());
-        vanished.removeIf(position -> queue.cleanup() == QueueLoad.Cleanup.COMPACTION
-                && !records.containsKey(position)
-                && !counted.contains(position));
+        vanished.removeAll(compactedAfterReturn(attempts));
         expect(wrong, "dropped or expired", discarded, Math.max(vanished.size(), rejected.size()), offsets);
         expect(
                 wrong,

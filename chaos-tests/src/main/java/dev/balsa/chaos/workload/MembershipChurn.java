@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.proto.v1.AddControllerRequest;
 import dev.balsa.proto.v1.CancelMovesRequest;
@@ -81,6 +82,7 @@ public final class MembershipChurn extends TopicClient {
         if (status.getDrainedBrokersCount() > 0 && (isFinishing || random.chance(0.3))) {
             undrain(status.getDrainedBrokers(0));
         } else if (isSuspended.getAsBoolean() && status.getThrottleBytesPerSecond() > 0) {
+            context.coverage().count(Allowance.THROTTLE_LIFTED_FOR_HEALTH);
             rebalance(0);
         } else if (isFinishing || isSuspended.getAsBoolean()) {
             endIteration();
