@@ -75,6 +75,8 @@ class JsonTest {
         "QueueDescription, group topic keyOrdered deadLetterTopic counts unavailablePartitions partitions redrive",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
+        "OrphanListing, topics ageMs",
+        "OrphanListing$Topic, topicId objectCount sizeBytes",
         "ScrubStatus, completed readTimeMs checkedObjects checkedBytes error corruption repairedObjects",
         "MirrorDescription, sourceClusterId promotedAtMs promotedEndOffsets",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",

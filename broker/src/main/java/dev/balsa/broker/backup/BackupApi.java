@@ -16,19 +16,26 @@ import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.CreateBackupResponse;
 import dev.balsa.proto.v1.DeleteBackupRequest;
 import dev.balsa.proto.v1.DeleteBackupResponse;
+import dev.balsa.proto.v1.DeleteOrphanedObjectsRequest;
+import dev.balsa.proto.v1.DeleteOrphanedObjectsResponse;
 import dev.balsa.proto.v1.DescribeBackupRequest;
 import dev.balsa.proto.v1.DescribeBackupResponse;
 import dev.balsa.proto.v1.GetBackupStatusResponse;
 import dev.balsa.proto.v1.ListBackupsRequest;
 import dev.balsa.proto.v1.ListBackupsResponse;
+import dev.balsa.proto.v1.ListOrphanedObjectsResponse;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.RestoreBackupResponse;
 import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.ScrubStoreResponse;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import dev.balsa.proto.v1.VerifyBackupResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Authorizes and validates the requests of {@code backup.proto}. A backup holds all records and credentials, and a
@@ -36,6 +43,7 @@ import java.util.regex.Pattern;
  */
 public final class BackupApi {
     private static final Pattern BACKUP_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,63}");
+    private static final Pattern TOPIC_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
     private static final int MAX_REQUEST_ID_CHARS = 64;
     private static final int MAX_URL_CHARS = 1_024;
 
@@ -54,6 +62,10 @@ public final class BackupApi {
         CompletableFuture<Void> delete(RequestContext context, String backupId);
 
         CompletableFuture<BackupJob> restore(RequestContext context, RestoreBackupRequest request);
+
+        CompletableFuture<ListOrphanedObjectsResponse> listOrphans(RequestContext context);
+
+        CompletableFuture<Void> deleteOrphans(RequestContext context, List<UUID> topicIds);
 
         CompletableFuture<GetBackupStatusResponse> status(RequestContext context);
 
@@ -131,6 +143,34 @@ public final class BackupApi {
                     .restore(context, known)
                     .thenApply(job ->
                             RestoreBackupResponse.newBuilder().setJob(job).build());
+        });
+    }
+
+    public CompletableFuture<ListOrphanedObjectsResponse> listOrphans(RequestContext context) {
+        return access.ifAllowed(
+                context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> operations.listOrphans(context));
+    }
+
+    public CompletableFuture<DeleteOrphanedObjectsResponse> deleteOrphans(
+            RequestContext context, DeleteOrphanedObjectsRequest request) {
+        // The audit log gets the ids of an invalid request too, so their size is bounded here.
+        String ids = request.getTopicIdsList().stream()
+                .limit(OrphanedObjects.MAX_TOPICS)
+                .filter(TOPIC_ID.asMatchPredicate())
+                .collect(Collectors.joining(" "));
+        return audited(context, ("DeleteOrphanedObjects " + ids).strip(), () -> {
+            Failures.checkRange("the number of topic_ids", request.getTopicIdsCount(), 1, OrphanedObjects.MAX_TOPICS);
+            List<UUID> topicIds = new ArrayList<>();
+            for (String id : request.getTopicIdsList()) {
+                if (!TOPIC_ID.matcher(id).matches()) {
+                    throw FailureException.invalid(
+                            TopicName.quoted(id) + " is not a topic id; see `balsa backup delete-orphans --dry-run`");
+                }
+                topicIds.add(UUID.fromString(id));
+            }
+            return operations
+                    .deleteOrphans(context, topicIds)
+                    .thenApply(_ -> DeleteOrphanedObjectsResponse.getDefaultInstance());
         });
     }
 

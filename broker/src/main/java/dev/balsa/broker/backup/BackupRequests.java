@@ -23,11 +23,13 @@ import dev.balsa.proto.v1.DescribeBackupRequest;
 import dev.balsa.proto.v1.DescribeBackupResponse;
 import dev.balsa.proto.v1.GetBackupStatusResponse;
 import dev.balsa.proto.v1.ListBackupsResponse;
+import dev.balsa.proto.v1.ListOrphanedObjectsResponse;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.ScrubStoreResponse;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -39,6 +41,7 @@ public final class BackupRequests implements BackupApi.Operations {
     private final Restores restores;
     private final StoreScrubber scrubber;
     private final Suspects suspects;
+    private final OrphanedObjects orphans;
     private final BackupCatalog catalog;
 
     public BackupRequests(
@@ -47,13 +50,15 @@ public final class BackupRequests implements BackupApi.Operations {
             JobSupervisor jobs,
             Restores restores,
             StoreScrubber scrubber,
-            Suspects suspects) {
+            Suspects suspects,
+            OrphanedObjects orphans) {
         this.broker = broker;
         this.controller = controller;
         this.jobs = jobs;
         this.restores = restores;
         this.scrubber = scrubber;
         this.suspects = suspects;
+        this.orphans = orphans;
         this.catalog = new BackupCatalog(broker);
     }
 
@@ -142,9 +147,7 @@ public final class BackupRequests implements BackupApi.Operations {
     @Override
     public CompletableFuture<ScrubStoreResponse> scrub(RequestContext context, boolean isQuick) {
         if (broker.objects().url().isEmpty()) {
-            return Futures.failed(
-                    ErrorReason.OBJECT_STORE_NOT_CONFIGURED,
-                    "the cluster has no object store; set object.store.url on every node");
+            return noStore();
         }
         var response = ScrubStoreResponse.newBuilder();
         return change(
@@ -181,6 +184,35 @@ public final class BackupRequests implements BackupApi.Operations {
                                     ? CompletableFuture.completedFuture(null)
                                     : CompletableFuture.failedFuture(thrown));
                 });
+    }
+
+    @Override
+    public CompletableFuture<ListOrphanedObjectsResponse> listOrphans(RequestContext context) {
+        return withCurrentImage(context, orphans::list);
+    }
+
+    @Override
+    public CompletableFuture<Void> deleteOrphans(RequestContext context, List<UUID> topicIds) {
+        var command = new ControllerCommand.DeleteOrphanedTopics(topicIds);
+        return withCurrentImage(context, image -> orphans.requireDeletable(image, topicIds))
+                .thenCompose(_ -> controller.submit(context, command, context.timeoutNanos()))
+                .thenAccept(_ -> {});
+    }
+
+    /** Runs an operation that needs the store on the control thread of the active controller. */
+    private <T> CompletableFuture<T> withCurrentImage(
+            RequestContext context, Function<MetadataImage, CompletableFuture<T>> operation) {
+        return broker.objects().url().isEmpty()
+                ? noStore()
+                : controller
+                        .read(context.timeoutNanos())
+                        .thenCompose(image -> broker.thread().start(() -> operation.apply(image)));
+    }
+
+    private static <T> CompletableFuture<T> noStore() {
+        return Futures.failed(
+                ErrorReason.OBJECT_STORE_NOT_CONFIGURED,
+                "the cluster has no object store; set object.store.url on every node");
     }
 
     @Override

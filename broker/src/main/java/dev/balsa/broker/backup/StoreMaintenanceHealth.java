@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Reports why the garbage collector or the scrub of the object store keeps failing on this broker. */
-public record StoreMaintenanceHealth(BackupDependencies broker, GarbageCollector collector, StoreScrubber scrubber)
+/** Reports orphaned objects, and why the garbage collector or the scrub keeps failing on this broker. */
+public record StoreMaintenanceHealth(
+        BackupDependencies broker, GarbageCollector collector, StoreScrubber scrubber, OrphanedObjects orphans)
         implements ObjectStoreHealth.User {
     static final String OBJECTS_NOT_DELETED = "OBJECTS_NOT_DELETED";
 
@@ -28,7 +29,8 @@ public record StoreMaintenanceHealth(BackupDependencies broker, GarbageCollector
                 .rejectedDeletion()
                 .map(rejection -> BackupHealth.warning(
                         OBJECTS_NOT_DELETED, "the object store rejects deletions: " + rejection.message()));
-        return Stream.concat(collector.problem().or(() -> rejected).stream(), scrubber.problem().stream())
+        return Stream.of(collector.problem().or(() -> rejected), scrubber.problem(), orphans.problem())
+                .flatMap(Optional::stream)
                 .toList();
     }
 }

@@ -56,6 +56,14 @@ record StoreOwnership(BackupDependencies broker) {
         return check(/* overrules= */ false).thenAccept(_ -> {});
     }
 
+    /** Returns the message with which {@link #requireOwner} would fail because of another copy. */
+    CompletableFuture<Optional<String>> findOtherOwner() {
+        return check(/* overrules= */ true)
+                .thenApply(checked -> checked.isOwner()
+                        ? Optional.empty()
+                        : Optional.of(notOwner(checked.other()).message()));
+    }
+
     /**
      * Like {@link #requireOwner}, but also fails during a grace period or a move of the store. Returns linearizably
      * read metadata.

@@ -123,6 +123,8 @@ final class CommandEvaluator {
                                 alter.validateOnly()));
             case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, settings.options(), alter);
             case ControllerCommand.ForgetDeletedTopics remove -> TieredTopicControl.remove(remove.topicIds());
+            case ControllerCommand.DeleteOrphanedTopics delete ->
+                TieredTopicControl.deleteOrphans(image, delete.topicIds());
             case ControllerCommand.AdvanceOwnership(OwnershipEpoch epoch) ->
                 new CommandDecision(
                         epoch.sequence() > image.ownershipEpoch().sequence()

@@ -118,6 +118,9 @@ public sealed interface ControllerCommand {
     /** Forgets deleted topics that have no tiered objects left. */
     record ForgetDeletedTopics(List<UUID> topicIds) implements ControllerCommand {}
 
+    /** Records topics that the metadata has no trace of as deleted, so that their tiered objects become garbage. */
+    record DeleteOrphanedTopics(List<UUID> topicIds) implements ControllerCommand {}
+
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}
 
     /**

@@ -1,6 +1,8 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
@@ -37,7 +39,7 @@ final class TieredTopicControl {
                 records.add(MetadataRecords.tieredTopicChanged(id, false));
             } else {
                 LOG.warn(
-                        "Too many deleted topics still have objects; remove topics/{}/ from the object store once that topic and its backups are deleted",
+                        "Too many deleted topics still have objects; once topic {} is deleted, run `balsa backup delete-orphans`",
                         id);
             }
         }
@@ -75,6 +77,20 @@ final class TieredTopicControl {
     private static boolean wasTiered(MetadataImage image, UUID topicId) {
         TopicImage topic = image.topic(topicId);
         return topic != null && topic.isTiered();
+    }
+
+    /** Skips the topics that the metadata knows, so it never affects one that exists or is being restored. */
+    static CommandDecision deleteOrphans(MetadataImage image, List<UUID> topicIds) throws FailureException {
+        List<MetadataRecord> records = topicIds.stream()
+                .distinct()
+                .filter(id -> image.topic(id) == null && !image.tieredTopics().contains(id))
+                .map(id -> MetadataRecords.tieredTopicChanged(id, false))
+                .toList();
+        if (image.tieredTopics().size() + records.size() > image.topics().size() + MAX_DELETED_TOPICS) {
+            throw Failures.throttled("too many deleted topics still have objects; retry once those are gone")
+                    .toException();
+        }
+        return new CommandDecision(records, new CommandResult.ClusterChanged());
     }
 
     static CommandDecision remove(List<UUID> topicIds) {

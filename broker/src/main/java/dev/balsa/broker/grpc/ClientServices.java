@@ -152,6 +152,8 @@ public final class ClientServices {
                 .add(BackupServiceGrpc.getDeleteBackupMethod(), forwarder, api::delete)
                 .add(BackupServiceGrpc.getRestoreBackupMethod(), forwarder, api::restore)
                 .add(BackupServiceGrpc.getCancelRestoreMethod(), forwarder, (call, _) -> api.cancelRestore(call))
+                .add(BackupServiceGrpc.getListOrphanedObjectsMethod(), forwarder, (call, _) -> api.listOrphans(call))
+                .add(BackupServiceGrpc.getDeleteOrphanedObjectsMethod(), forwarder, api::deleteOrphans)
                 .add(BackupServiceGrpc.getGetBackupStatusMethod(), forwarder, (call, _) -> api.status(call))
                 .build();
     }

@@ -12,6 +12,7 @@ import dev.balsa.broker.backup.BackupScheduler;
 import dev.balsa.broker.backup.ControlThread;
 import dev.balsa.broker.backup.GarbageCollector;
 import dev.balsa.broker.backup.JobSupervisor;
+import dev.balsa.broker.backup.OrphanedObjects;
 import dev.balsa.broker.backup.Restores;
 import dev.balsa.broker.backup.StoreAgent;
 import dev.balsa.broker.backup.StoreMaintenanceHealth;
@@ -102,9 +103,10 @@ final class BackupAssembly {
         var collector = new GarbageCollector(dependencies, storePeers::logStarts);
         var suspects = new Suspects(dependencies);
         var scrubber = new StoreScrubber(dependencies, suspects);
+        var orphans = new OrphanedObjects(dependencies);
         Monitors monitors = context.monitors();
         monitors.healthChecks.add(new BackupHealth(context.clusterClock()));
-        monitors.storeUsers.add(new StoreMaintenanceHealth(dependencies, collector, scrubber));
+        monitors.storeUsers.add(new StoreMaintenanceHealth(dependencies, collector, scrubber, orphans));
         monitors.metrics.add(new BackupMetrics(dependencies, new TieringHealth(metadata, machines.replicas)));
         if (context.objects() instanceof SharedObjectStorage shared) {
             shared.connect(new StoreWitnesses(storePeers::isDead, storePeers::find, suspects::add));
@@ -123,9 +125,11 @@ final class BackupAssembly {
         StorePeers.serve(control.peers.handlers, storeAgent);
         RestorePeers.serve(control.peers.handlers, agent);
         var scheduler = new BackupScheduler(dependencies, collector::mayDelete);
-        periodicTasks = List.of(participant::tick, jobs::tick, scheduler::tick, collector::tick, scrubber::tick);
+        periodicTasks =
+                List.of(participant::tick, jobs::tick, scheduler::tick, collector::tick, scrubber::tick, orphans::tick);
         return new BackupApi(
-                new BackupRequests(dependencies, core.controller(), jobs, restores, scrubber, suspects), core.access());
+                new BackupRequests(dependencies, core.controller(), jobs, restores, scrubber, suspects, orphans),
+                core.access());
     }
 
     private Restores restorer(Replication replication, ControlPlane control, RestoreAgent agent, ControlThread thread) {

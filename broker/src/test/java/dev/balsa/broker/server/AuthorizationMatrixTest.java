@@ -209,6 +209,8 @@ class AuthorizationMatrixTest {
             rule("CreateBackup", "", cluster(ALTER)),
             rule("VerifyBackup", "", cluster(ALTER)),
             rule("DeleteBackup", "", cluster(ALTER)),
+            rule("ListOrphanedObjects", "", cluster(DESCRIBE)),
+            rule("DeleteOrphanedObjects", "", cluster(ALTER)),
             rule("CancelRestore", "", cluster(ALTER)),
             rule("RestoreBackup", "", cluster(ALTER)),
             rule("UpgradeFeatures", "level: 99", cluster(ALTER)),

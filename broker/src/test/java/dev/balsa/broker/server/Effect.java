@@ -26,7 +26,7 @@ enum Effect {
                     GetActivity ListElections ListReplicas ListDataDirectories GetFeatures GetMembership ListFaults
                     ListUsers ListAcls CheckStop ListBackups GetBackupStatus SetQuota DescribeConfigs
                     ListConfigResources AlterClientQuota ListClientQuotas ListQuotas GetPrincipal ListClients
-                    ListMirrors ReportMirrors"""),
+                    ListMirrors ReportMirrors ListOrphanedObjects"""),
             DIRECT.of("""
                     ProduceStream Fetch Subscribe SearchRecords Receive CreateTopic DeleteTopic AddPartitions
                     DeleteRecords CommitOffsets DeleteOffsets WriteTransaction CreateQueue ResetQueue PutMirror
@@ -36,7 +36,7 @@ enum Effect {
                     DecommissionBroker AddController RemoveController Rebalance ChangeReplicationFactor CancelMoves
                     DescribeBackup ScrubStore CreateBackup VerifyBackup DeleteBackup CancelRestore RestoreBackup
                     UpgradeFeatures RecoverCluster InjectFault HealFaults ForceRebalance ExpireMember MoveCoordinator
-                    SetUser DeleteUser CreateAcls DeleteAcls AlterUserCredential"""),
+                    SetUser DeleteUser CreateAcls DeleteAcls AlterUserCredential DeleteOrphanedObjects"""),
             INDIRECT.of("GetMetadata Produce Acknowledge RedriveQueue ResetOffsets"),
             GRANTED.of("""
                     AlterTopic AlterConfigs DeleteGroup DeleteQueue GroupHeartbeat InitTransactions EndTransaction

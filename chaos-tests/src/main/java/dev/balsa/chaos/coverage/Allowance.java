@@ -96,9 +96,6 @@ public enum Allowance implements Counter {
     /** After a forced recovery or a rollback, the operator has to confirm the ownership of the object store. */
     STORE_TAKEOVER(Kind.DISASTER, "deletes no objects and takes no backups until you set `object.store.takeover`", "A cluster cannot tell its own lost state from a copy of itself that still runs."),
 
-    /** The objects of a topic whose creation was lost stay in the store. */
-    ORPHANED_OBJECTS(Kind.DISASTER, "The objects of a topic whose creation was lost stay in the store.", "A topic that the metadata lacks may belong to a copy of the cluster."),
-
     /** A rollback without a witness loses a record, and health reports the divergence. */
     LOST_IN_ROLLBACK(Kind.DISASTER, "every peer that knows its newer state is unreachable", "An older copy of a directory looks like one that was only stopped, until a witness returns."),
 

@@ -12,6 +12,7 @@ public final class Coverage {
         SEGMENTS_UPLOADED,
         REMOTE_READS,
         OBJECTS_DELETED,
+        ORPHANED_TOPICS_DELETED,
         STORE_FAULTS,
         LOGS_TRIMMED,
         TIERING_SWITCHES,

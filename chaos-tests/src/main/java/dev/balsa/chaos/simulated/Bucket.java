@@ -364,7 +364,9 @@ final class Bucket {
                 successor.returnedBackups.add(ObjectKeys.backupId(key));
             }
         }
-        backups.keySet().removeIf(id -> coverage.allows(Allowance.RETURNED_BACKUP, deletedBackups.contains(id) && hiddenBackups.contains(id)));
+        backups.keySet()
+                .removeIf(id -> coverage.allows(
+                        Allowance.RETURNED_BACKUP, deletedBackups.contains(id) && hiddenBackups.contains(id)));
         if (backups.values().stream().anyMatch(needed -> needed.contains(key))) {
             throw Invariant.BACKUP_OBJECTS.violation(key + " was deleted, although a backup needs it");
         }

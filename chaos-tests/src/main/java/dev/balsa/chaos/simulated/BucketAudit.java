@@ -4,6 +4,8 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
@@ -12,7 +14,11 @@ import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.DeleteBackupRequest;
+import dev.balsa.proto.v1.DeleteOrphanedObjectsRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.ListOrphanedObjectsRequest;
+import dev.balsa.proto.v1.OrphanedTopic;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,15 +53,45 @@ final class BucketAudit extends ScriptedClient {
         pause(1, this::audit);
     }
 
-    /** Follows the warning that health gives after a rollback has lost the latest ownership epoch. */
-    private void takeOverIfAsked() {
+    /** Follows the warnings that health gives after a rollback has lost the latest ownership epoch, or a topic. */
+    private void followHealth() {
         ask(
                 ClusterServiceGrpc.getGetClusterMethod(),
                 GetClusterRequest.getDefaultInstance(),
                 health -> StoreTakeover.askedFor(health, context)
                         .ifPresentOrElse(
                                 request -> ask(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> audit()),
-                                this::audit));
+                                () -> deleteOrphansIfAsked(health)));
+    }
+
+    private void deleteOrphansIfAsked(GetClusterResponse health) {
+        if (health.getWarningsList().stream()
+                .noneMatch(warning -> warning.getKind().equals("OBJECTS_ORPHANED"))) {
+            audit();
+            return;
+        }
+        ask(
+                BackupServiceGrpc.getListOrphanedObjectsMethod(),
+                ListOrphanedObjectsRequest.getDefaultInstance(),
+                orphans -> {
+                    List<String> ids = orphans.getTopicsList().stream()
+                            .map(OrphanedTopic::getTopicId)
+                            .toList();
+                    if (!ids.stream().map(UUID::fromString).allMatch(rolledBackTopics::contains)) {
+                        throw Invariant.AT_REST.violation(
+                                "Topics " + ids + " are orphaned, but no rollback has lost them all");
+                    }
+                    ask(
+                            BackupServiceGrpc.getDeleteOrphanedObjectsMethod(),
+                            DeleteOrphanedObjectsRequest.newBuilder()
+                                    .addAllTopicIds(ids)
+                                    .build(),
+                            _ -> {
+                                context.coverage().count(Coverage.Event.ORPHANED_TOPICS_DELETED, ids.size());
+                                audit();
+                            },
+                            _ -> audit());
+                });
     }
 
     boolean isDone() {
@@ -90,7 +126,6 @@ final class BucketAudit extends ScriptedClient {
         }
         bucket.objects().contents("").keySet().stream()
                 .filter(key -> !needed.remove(key) && !Bucket.isMarker(key))
-                .filter(key -> !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
                 .forEach(key -> problems.add("nothing needs " + key));
         needed.forEach(key -> problems.add("the store lacks " + key));
         isDone = problems.isEmpty();
@@ -113,15 +148,8 @@ final class BucketAudit extends ScriptedClient {
                                 BackupServiceGrpc.getDeleteBackupMethod(),
                                 DeleteBackupRequest.newBuilder().setBackupId(id).build(),
                                 _ -> audit(),
-                                _ -> takeOverIfAsked()),
-                        this::takeOverIfAsked);
-    }
-
-    private boolean isOfLostTopic(String key, MetadataImage image) {
-        return rolledBackTopics.stream()
-                .anyMatch(id -> key.contains(id.toString())
-                        && image.topic(id) == null
-                        && !image.tieredTopics().contains(id));
+                                _ -> followHealth()),
+                        this::followHealth);
     }
 
     private static boolean deletesLocally(Map<String, String> configs) {

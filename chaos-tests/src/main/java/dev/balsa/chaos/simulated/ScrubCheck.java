@@ -159,7 +159,11 @@ final class ScrubCheck {
     private void scrub() {
         state().backups().forEach(manifest -> covered.add(id(manifest)));
         SegmentObject.listedBy(cluster.machines()).stream()
-                .filter(segment -> !cluster.world().coverage().allows(Allowance.NO_SCRUB_DURING_RESTORE, state().isRestoring(segment.partition().topic())))
+                .filter(segment -> !cluster.world()
+                        .coverage()
+                        .allows(
+                                Allowance.NO_SCRUB_DURING_RESTORE,
+                                state().isRestoring(segment.partition().topic())))
                 .forEach(segment -> covered.add(segment.logKey()));
         operator.ask(
                 BackupServiceGrpc.getScrubStoreMethod(),

@@ -60,7 +60,11 @@ final class SimulatedAdmin extends RawClient {
 
     /** Whether a wait for health has used up half of its time, so that the caller should start no move. */
     boolean hasWaitedLong() {
-        return context.coverage().allows(Allowance.MOVES_SUSPENDED_FOR_HEALTH, waiters.stream().anyMatch(waiter -> waiter.deadlineMs() - process.nowMs() < WAIT_TIMEOUT_MS / 2));
+        return context.coverage()
+                .allows(
+                        Allowance.MOVES_SUSPENDED_FOR_HEALTH,
+                        waiters.stream()
+                                .anyMatch(waiter -> waiter.deadlineMs() - process.nowMs() < WAIT_TIMEOUT_MS / 2));
     }
 
     /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */

@@ -24,7 +24,9 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     load.report(ledger.queue(), violations(ledger, drained));
                     load.coverage.count(Allowance.REPEATED_DEAD_LETTER, drained.repeatedDeadLetters());
                     load.coverage.count(Allowance.ESTIMATED_BACKLOG);
-                    load.coverage.count(Allowance.COMPACTED_BEFORE_DELIVERY, drained.compactedAfterReturn(ledger.attempts()).size());
+                    load.coverage.count(
+                            Allowance.COMPACTED_BEFORE_DELIVERY,
+                            drained.compactedAfterReturn(ledger.attempts()).size());
                     QueueCounts counts = drained.counts();
                     load.coverage.count(Coverage.Event.RECORDS_ACCEPTED, counts.getAccepted());
                     load.coverage.count(Coverage.Event.REDELIVERIES, counts.getRedelivered());

@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
             ScrubCommand.class,
             RestoreCommand.class,
             CancelRestoreCommand.class,
-            DeleteCommand.class
+            DeleteCommand.class,
+            DeleteOrphansCommand.class
         })
 public final class BackupCommand {}

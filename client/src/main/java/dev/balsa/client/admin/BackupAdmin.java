@@ -4,14 +4,17 @@ import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.CancelRestoreRequest;
 import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.DeleteBackupRequest;
+import dev.balsa.proto.v1.DeleteOrphanedObjectsRequest;
 import dev.balsa.proto.v1.DescribeBackupRequest;
 import dev.balsa.proto.v1.GetBackupStatusRequest;
 import dev.balsa.proto.v1.ListBackupsRequest;
+import dev.balsa.proto.v1.ListOrphanedObjectsRequest;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -221,6 +224,33 @@ public final class BackupAdmin {
             onProgress.accept(verification);
             request.setPageToken(page.getNextPageToken());
         }
+    }
+
+    /** Returns the tiered objects of topics whose creation a forced recovery or a rollback has lost. */
+    public OrphanListing listOrphans() {
+        var response = calls.call(
+                BackupServiceGrpc.getListOrphanedObjectsMethod(), ListOrphanedObjectsRequest.getDefaultInstance());
+        return new OrphanListing(
+                response.getTopicsList().stream()
+                        .map(topic -> new OrphanListing.Topic(
+                                topic.getTopicId(), topic.getObjectCount(), topic.getSizeBytes()))
+                        .toList(),
+                response.getAgeMs());
+    }
+
+    /**
+     * Has the objects of these topics deleted in the background, each once no backup needs it. This cannot be undone.
+     * Changes nothing if it fails with {@code INVALID_REQUEST}, because a topic is not orphaned, or with {@code
+     * OBJECT_STORE_NOT_CONFIGURED}, because another copy of the cluster owns the store.
+     *
+     * @param topicIds 1 to 1,000 ids from {@link #listOrphans}
+     */
+    public void deleteOrphans(Collection<String> topicIds) {
+        calls.call(
+                BackupServiceGrpc.getDeleteOrphanedObjectsMethod(),
+                DeleteOrphanedObjectsRequest.newBuilder()
+                        .addAllTopicIds(topicIds)
+                        .build());
     }
 
     /** Deletes a backup of this cluster, or cancels it if it is running. Fails with {@code BACKUP_NOT_FOUND}. */

@@ -271,6 +271,7 @@ final class LargestRequests {
                         "",
                         "GetBackupStatus",
                         ""));
+        addRejected("BackupService", Map.of("ListOrphanedObjects", "", "DeleteOrphanedObjects", ""));
         addRejected(
                 "FaultService",
                 Map.of(

@@ -211,6 +211,8 @@ class CommandLineTest {
     private void backups() {
         String id = field(json("backup create"), "backup_id");
         all("backup list", "backup status --wait", "backup verify " + id, "backup scrub --quick");
+        contains(text("backup delete-orphans --dry-run"), "no orphaned objects");
+        contains(json("backup delete-orphans --yes"), "\"deleted\":[]");
         contains(text("backup list"), "(this cluster)");
         contains(json("backup describe " + id), "\"condition\":\"INTACT\"");
         contains(text("backup describe " + id), "retention.ms=172800000");
