@@ -1,6 +1,7 @@
 import contextlib
 import logging
 import math
+import secrets
 import sys
 import threading
 import time
@@ -93,6 +94,7 @@ class Consumer:
         self._on_revoke: RebalanceCallback = _ignore
         self._on_lost: RebalanceCallback = _ignore
         self._in_callback = False
+        self._committer_id = 1 + secrets.randbelow(2**63 - 1)
         self._commit_sequence = 0
         # The iterator that got the latest records; None for poll.
         self._iterator: object = None
@@ -179,10 +181,10 @@ class Consumer:
             commits = offset_commits(self._group_offsets(offsets))
             for start in range(0, len(commits), MAX_COMMIT_OFFSETS):
                 request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:MAX_COMMIT_OFFSETS])
+                self._commit_sequence += 1
+                request.committer_id, request.commit_sequence = self._committer_id, self._commit_sequence
                 if self._membership:
-                    self._commit_sequence += 1
                     request.member_id, request.member_epoch = self._membership.member_id, self._membership.epoch
-                    request.commit_sequence = self._commit_sequence
                 for result in self._cluster.request(request, CommitOffsetsResponse, timeout).offsets:
                     if result.HasField("error"):
                         raise of_partition(result.error)

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { onAbort, signalOf, throwIfCancelled, untilCancelled, type Cancellable } from './cancellation.js';
 import { Cluster } from './cluster.js';
@@ -120,6 +121,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
   readonly #unprocessed = new Unprocessed();
   /** The failure of a transition that no call has reported, because the call that started it may be cancelled. */
   #unreported: { error: unknown } | undefined;
+  readonly #committerId = (randomBytes(8).readBigUInt64BE() >> 1n) | 1n;
   #commitSequence = 0n;
   #autoCommitAt = 0;
   #polling = false;
@@ -285,7 +287,11 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
     if (offsets.length === 0) return;
     this.#confirm(offsets);
     if (member?.ended) throw amend(member.ended, { retriable: false });
-    const request = { ...offsetsToWire(this.#groupOffsets(offsets)), commitSequence: member && ++this.#commitSequence };
+    const request = {
+      ...offsetsToWire(this.#groupOffsets(offsets)),
+      committerId: this.#committerId,
+      commitSequence: ++this.#commitSequence,
+    };
     let begun = false;
     const committed = this.#commits.run(() => {
       throwIfCancelled(signal);

@@ -126,6 +126,20 @@ test('a retried commit does not overwrite a later one', async (t) => {
   assert.deepEqual(await fixture.committed(), [2n]);
 });
 
+test('a commit that arrives after its failure does not overwrite a later one', async (t) => {
+  const fixture = await Fixture.start(t);
+  let late: (() => Promise<unknown>) | undefined;
+  fixture.intercept(OffsetService.method.commitOffsets, (_, forward) => {
+    if (late) return forward();
+    late = forward;
+    return Promise.reject(CONNECTION_LOST);
+  });
+  const consumer = fixture.consumer({ autoCommit: false });
+  for (const offset of [1n, 2n]) await consumer.commit([{ ...fixture.first, offset }]);
+  await late!();
+  assert.deepEqual(await fixture.committed(), [2n]);
+});
+
 test('seek discards the response in flight, and pause holds prefetched records', async (t) => {
   const fixture = await Fixture.start(t);
   await fixture.write(numbered(10));

@@ -178,6 +178,29 @@ class ScrubStoreResponse(_message.Message):
     number: int
     def __init__(self, *, number: int | None = ...) -> None: ...
 
+class ListOrphanedObjectsRequest(_message.Message):
+    no_forward: bool
+    def __init__(self, *, no_forward: bool | None = ...) -> None: ...
+
+class ListOrphanedObjectsResponse(_message.Message):
+    topics: _containers.RepeatedCompositeFieldContainer[OrphanedTopic]
+    age_ms: int
+    def __init__(self, *, topics: _t.Iterable[OrphanedTopic] | None = ..., age_ms: int | None = ...) -> None: ...
+
+class OrphanedTopic(_message.Message):
+    topic_id: str
+    object_count: int
+    size_bytes: int
+    def __init__(self, *, topic_id: str | None = ..., object_count: int | None = ..., size_bytes: int | None = ...) -> None: ...
+
+class DeleteOrphanedObjectsRequest(_message.Message):
+    topic_ids: _containers.RepeatedScalarFieldContainer[str]
+    no_forward: bool
+    def __init__(self, *, topic_ids: _t.Iterable[str] | None = ..., no_forward: bool | None = ...) -> None: ...
+
+class DeleteOrphanedObjectsResponse(_message.Message):
+    def __init__(self) -> None: ...
+
 class ScrubStatus(_message.Message):
     completed: int
     read_time_ms: int

@@ -17,7 +17,8 @@ class CommitOffsetsRequest(_message.Message):
     cluster_id: str
     instance_id: str
     transaction: common_pb2.TransactionalProducer
-    def __init__(self, *, group: str | None = ..., member_id: str | None = ..., member_epoch: int | None = ..., offsets: _t.Iterable[OffsetCommit] | None = ..., commit_sequence: int | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., instance_id: str | None = ..., transaction: common_pb2.TransactionalProducer | None = ...) -> None: ...
+    committer_id: int
+    def __init__(self, *, group: str | None = ..., member_id: str | None = ..., member_epoch: int | None = ..., offsets: _t.Iterable[OffsetCommit] | None = ..., commit_sequence: int | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., instance_id: str | None = ..., transaction: common_pb2.TransactionalProducer | None = ..., committer_id: int | None = ...) -> None: ...
 
 class OffsetCommit(_message.Message):
     target: common_pb2.TopicPartition
@@ -72,7 +73,9 @@ class ResetOffsetsRequest(_message.Message):
     validate_only: bool
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, group: str | None = ..., topics: _t.Iterable[str] | None = ..., partitions: _t.Iterable[common_pb2.TopicPartition] | None = ..., earliest: bool | None = ..., latest: bool | None = ..., offset: int | None = ..., timestamp_ms: int | None = ..., duration_ms: int | None = ..., shift_by: int | None = ..., current: bool | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    committer_id: int
+    commit_sequence: int
+    def __init__(self, *, group: str | None = ..., topics: _t.Iterable[str] | None = ..., partitions: _t.Iterable[common_pb2.TopicPartition] | None = ..., earliest: bool | None = ..., latest: bool | None = ..., offset: int | None = ..., timestamp_ms: int | None = ..., duration_ms: int | None = ..., shift_by: int | None = ..., current: bool | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., committer_id: int | None = ..., commit_sequence: int | None = ...) -> None: ...
 
 class ResetOffsetsResponse(_message.Message):
     offsets: _containers.RepeatedCompositeFieldContainer[ResetOffset]

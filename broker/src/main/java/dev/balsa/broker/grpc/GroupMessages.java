@@ -104,6 +104,7 @@ final class GroupMessages {
                 request.getMemberId(),
                 request.getInstanceId(),
                 request.getMemberEpoch(),
+                request.getCommitterId(),
                 request.getCommitSequence(),
                 offsets);
     }

@@ -1,18 +1,18 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
- * Commits end offsets for a group without members, like a consumer without lag, and fetches them. Such commits have no
- * sequence number, so one with an unknown outcome may be applied after a later one; the client then switches to a new
- * group.
+ * Commits end offsets for a group without members, like a consumer without lag, and fetches them. Sometimes a copy of
+ * the previous commit follows a new one, and must have no effect.
  */
 final class RawCommitter extends RawClient {
-    private int groups;
-
+    private final Map<TopicPartition, RawOffsets.CommitAttempt> acknowledged = new HashMap<>();
+    private long sequence;
     private int iteration;
 
     RawCommitter(ClientProcess process, WorkloadContext context) {
@@ -21,7 +21,7 @@ final class RawCommitter extends RawClient {
 
     @Override
     public void act() {
-        RawOffsets offsets = new RawOffsets(this, context.group() + "-raw-" + process.number() + "-" + groups);
+        RawOffsets offsets = new RawOffsets(this, context.group() + "-raw-" + process.number());
         if (iteration++ % 2 == 0) {
             commit(offsets, context.partition(iteration / 2));
         } else {
@@ -32,12 +32,17 @@ final class RawCommitter extends RawClient {
     private void commit(RawOffsets offsets, TopicPartition partition) {
         fetchEndOffset(
                 partition,
-                end -> offsets.commit("", new RawOffsets.CommitAttempt("", 0, 0, partition, end), isOutcomeKnown -> {
-                    if (context.coverage().allows(Allowance.LATE_COMMIT, !isOutcomeKnown)) {
-                        groups++;
-                    }
-                    endIteration();
-                }),
+                end -> {
+                    var attempt = new RawOffsets.CommitAttempt("", 0, ++sequence, partition, end);
+                    offsets.commit("", attempt, hasSucceeded -> {
+                        RawOffsets.CommitAttempt earlier = hasSucceeded ? acknowledged.put(partition, attempt) : null;
+                        if (earlier != null && random.chance(0.3)) {
+                            offsets.repeat(earlier, this::endIteration);
+                        } else {
+                            endIteration();
+                        }
+                    });
+                },
                 _ -> endIteration());
     }
 

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 /** Commits and fetches one group's offsets for a {@link RawClient}. */
 record RawOffsets(RawClient client, String group) {
     /**
-     * @param memberId empty for a group without members, in which case epoch and sequence are 0
-     * @param sequence increases with each of the member's commits
+     * @param memberId empty for a group without members, in which case the epoch is 0
+     * @param sequence increases with each of the client's commits
      */
     record CommitAttempt(String memberId, long epoch, long sequence, TopicPartition partition, long offset) {}
 
@@ -25,27 +25,18 @@ record RawOffsets(RawClient client, String group) {
      * Commits an offset and records the operation.
      *
      * @param member the member's name in the history, or empty
-     * @param then receives whether the outcome is known
+     * @param then receives whether it succeeded
      */
     void commit(String member, CommitAttempt attempt, Consumer<Boolean> then) {
-        CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
-                .setGroup(group)
-                .setMemberId(attempt.memberId())
-                .setMemberEpoch(attempt.epoch())
-                .setCommitSequence(attempt.sequence())
-                .addOffsets(OffsetCommit.newBuilder()
-                        .setTarget(RawProduce.wire(attempt.partition()))
-                        .setOffset(attempt.offset()))
-                .build();
         PendingOperation operation = client.invoke(
                 new Request.Commit(group, member, Map.of(attempt.partition().toString(), attempt.offset()), false));
         Consumer<FailedCall> failed = failure -> {
             operation.failed(failure);
-            then.accept(failure.isDefinite());
+            then.accept(false);
         };
         client.call(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
-                request,
+                request(attempt),
                 response -> {
                     if (response.getOffsets(0).hasError()) {
                         failed.accept(FailedCall.of(response.getOffsets(0).getError()));
@@ -55,6 +46,25 @@ record RawOffsets(RawClient client, String group) {
                     }
                 },
                 failed);
+    }
+
+    /** Sends a commit again without recording it, as if a copy of the request had been delayed. */
+    void repeat(CommitAttempt attempt, Runnable then) {
+        client.call(OffsetServiceGrpc.getCommitOffsetsMethod(), request(attempt), _ -> then.run(), _ -> then.run());
+    }
+
+    private CommitOffsetsRequest request(CommitAttempt attempt) {
+        return CommitOffsetsRequest.newBuilder()
+                .setGroup(group)
+                .setMemberId(attempt.memberId())
+                .setMemberEpoch(attempt.epoch())
+                // Members go without, as the API allows, so that the order by membership is checked too.
+                .setCommitterId(attempt.memberId().isEmpty() ? client.process.number() + 1L : 0)
+                .setCommitSequence(attempt.sequence())
+                .addOffsets(OffsetCommit.newBuilder()
+                        .setTarget(RawProduce.wire(attempt.partition()))
+                        .setOffset(attempt.offset()))
+                .build();
     }
 
     /** Fetches all committed offsets by partition name, without recording an operation. */

@@ -235,7 +235,7 @@ final class WireMember extends WireConsumer {
                     // Kafka's commits have no sequence, so only a new member id keeps a late one from taking effect.
                     if (context.coverage()
                             .allows(
-                                    Allowance.LATE_COMMIT,
+                                    Allowance.UNORDERED_KAFKA_COMMIT,
                                     error == LOST && commit.memberId().equals(memberId))) {
                         leave(true, then);
                         memberId = newId();

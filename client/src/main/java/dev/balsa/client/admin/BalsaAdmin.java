@@ -4,6 +4,7 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.config.OptionValues;
+import dev.balsa.client.group.CommitOrder;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.ChannelFactory;
@@ -62,6 +63,7 @@ public final class BalsaAdmin implements AutoCloseable {
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
     private final BrokerCalls calls;
+    private final CommitOrder resets = new CommitOrder();
 
     /** @param options see {@link AdminOptions}; unknown keys are logged and ignored */
     public BalsaAdmin(Map<?, ?> options) {
@@ -388,7 +390,7 @@ public final class BalsaAdmin implements AutoCloseable {
 
     /** Consumer group administration; usable until this client is closed. */
     public GroupAdmin groups() {
-        return new GroupAdmin(calls);
+        return new GroupAdmin(calls, resets);
     }
 
     /** Transaction administration; usable until this client is closed. */

@@ -2,6 +2,7 @@ package dev.balsa.client.admin;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.group.CommitOrder;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
@@ -27,9 +28,11 @@ import java.util.concurrent.TimeUnit;
 /** Administers consumer groups. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
 public final class GroupAdmin {
     private final BrokerCalls calls;
+    private final CommitOrder resets;
 
-    GroupAdmin(BrokerCalls calls) {
+    GroupAdmin(BrokerCalls calls, CommitOrder resets) {
         this.calls = calls;
+        this.resets = resets;
     }
 
     /**
@@ -95,7 +98,8 @@ public final class GroupAdmin {
     }
 
     /**
-     * Atomically resets the committed offsets of an empty group, creating the group if necessary.
+     * Atomically resets the committed offsets of an empty group, creating the group if necessary. A reset that has
+     * timed out never overwrites a later one of the same {@link BalsaAdmin}, and a retry does not shift twice.
      *
      * @param topics topics to reset entirely; if this and {@code partitions} are empty, all committed offsets are reset
      * @param dryRun only compute the changes; allowed while the group has members
@@ -110,6 +114,8 @@ public final class GroupAdmin {
         ResetOffsetsRequest.Builder request = ResetOffsetsRequest.newBuilder()
                 .setGroup(group)
                 .addAllTopics(topics)
+                .setCommitterId(resets.committerId())
+                .setCommitSequence(resets.nextSequence())
                 .setValidateOnly(dryRun);
         partitions.forEach(partition -> request.addPartitions(PartitionMessages.toProto(partition)));
         if (target instanceof OffsetTarget.Earliest) {

@@ -3,6 +3,7 @@ package dev.balsa.client.consumer;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.group.CommitOrder;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.CoordinatorCalls.Retry;
 import dev.balsa.client.net.BrokerFailure;
@@ -22,11 +23,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits offsets and runs callbacks in submission order. Group members pipeline their commits, with sequence numbers
- * that keep an older commit from overwriting a newer one. Other consumers send one at a time.
+ * Commits offsets and runs callbacks in submission order. Commits are pipelined, with sequence numbers that keep an
+ * older commit from overwriting a newer one.
  */
 final class Committer implements ConsumerEventLoop.Task {
-    private static final int MAX_MEMBER_CALLS = 100;
+    private static final int MAX_CALLS = 100;
 
     /** Commits beyond this limit are rejected. */
     private static final int MAX_PENDING = 10_000;
@@ -54,7 +55,7 @@ final class Committer implements ConsumerEventLoop.Task {
     private final Identity identity;
     private final Deque<PendingCommit> pending = new ArrayDeque<>();
     private final Deque<PendingCommit> completed = new ArrayDeque<>();
-    private long lastSequence;
+    private final CommitOrder order = new CommitOrder();
 
     Committer(
             ConsumerContext context,
@@ -87,7 +88,7 @@ final class Committer implements ConsumerEventLoop.Task {
                 .map(entry -> toProto(entry.getKey(), entry.getValue()))
                 .toList();
         PendingCommit commit =
-                new PendingCommit(offsets, encoded, callback, retried, ++lastSequence, nowMs, nowMs + timeoutMs);
+                new PendingCommit(offsets, encoded, callback, retried, order.nextSequence(), nowMs, nowMs + timeoutMs);
         if (offsets.isEmpty()) {
             commit.setResult(null);
         } else {
@@ -150,7 +151,7 @@ final class Committer implements ConsumerEventLoop.Task {
             if (commit.hasResult()) {
                 continue;
             }
-            if (++inFlight > (identity.memberId().isEmpty() ? 1 : MAX_MEMBER_CALLS)) {
+            if (++inFlight > MAX_CALLS) {
                 break;
             }
             if (!commit.isSent()) {
@@ -170,13 +171,13 @@ final class Committer implements ConsumerEventLoop.Task {
             completeInOrder();
             return;
         }
-        String memberId = identity.memberId();
         CommitOffsetsRequest.Builder request = CommitOffsetsRequest.newBuilder()
                 .setGroup(group)
-                .setMemberId(memberId)
+                .setMemberId(identity.memberId())
                 .setInstanceId(identity.instanceId())
                 .setMemberEpoch(identity.memberEpoch())
-                .setCommitSequence(memberId.isEmpty() ? 0 : commit.sequence())
+                .setCommitterId(order.committerId())
+                .setCommitSequence(commit.sequence())
                 .setNoForward(true)
                 .setClusterId(context.cluster().id())
                 .addAllOffsets(commit.encoded());

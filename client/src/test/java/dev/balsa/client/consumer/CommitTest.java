@@ -5,6 +5,7 @@ import static dev.balsa.client.consumer.ConsumerFixture.P1;
 import static dev.balsa.client.consumer.ConsumerFixture.SHORT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,6 +70,23 @@ class CommitTest {
             consumer.unsubscribe();
             consumer.assign(List.of(P0));
             assertEquals(3, consumer.position(P0));
+        }
+    }
+
+    @Test
+    void eachConsumerNumbersItsCommitsUnderAnIdOfItsOwn() {
+        try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
+                BalsaConsumer<String, String> first = consumer(cluster);
+                BalsaConsumer<String, String> second = consumer(cluster)) {
+            first.commitSync(at(1));
+            first.commitSync(at(2));
+            second.commitSync(at(3));
+
+            List<CommitOffsetsRequest> sent = cluster.group().commitRequests();
+            assertTrue(sent.stream().allMatch(commit -> commit.getCommitterId() > 0 && commit.getCommitSequence() > 0));
+            assertEquals(sent.get(0).getCommitterId(), sent.get(1).getCommitterId());
+            assertTrue(sent.get(0).getCommitSequence() < sent.get(1).getCommitSequence());
+            assertNotEquals(sent.get(1).getCommitterId(), sent.get(2).getCommitterId());
         }
     }
 

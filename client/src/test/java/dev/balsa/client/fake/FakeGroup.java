@@ -1,6 +1,7 @@
 package dev.balsa.client.fake;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupHeartbeatResponse;
 import dev.balsa.proto.v1.GroupPartitions;
@@ -46,7 +47,8 @@ public final class FakeGroup {
     private final List<String> causes = new ArrayList<>();
     int coordinatorId = 1;
     int coordinatorEpoch = 1;
-    int commits;
+    final List<CommitOffsetsRequest> commits = new ArrayList<>();
+    private final Map<TopicPartition, CommitOffsetsRequest> lastCommits = new HashMap<>();
     boolean silent;
 
     @Nullable
@@ -202,8 +204,27 @@ public final class FakeGroup {
 
     public int commits() {
         synchronized (cluster) {
-            return commits;
+            return commits.size();
         }
+    }
+
+    /** Returns the commit requests that were not rejected, oldest first. */
+    public List<CommitOffsetsRequest> commitRequests() {
+        synchronized (cluster) {
+            return List.copyOf(commits);
+        }
+    }
+
+    /** Makes this the partition's last commit, unless that is a later one of the same client. */
+    boolean isInOrder(TopicPartition partition, CommitOffsetsRequest request) {
+        CommitOffsetsRequest last = lastCommits.get(partition);
+        if (last != null
+                && last.getCommitterId() == request.getCommitterId()
+                && last.getCommitSequence() > request.getCommitSequence()) {
+            return false;
+        }
+        lastCommits.put(partition, request);
+        return true;
     }
 
     public int memberCount() {

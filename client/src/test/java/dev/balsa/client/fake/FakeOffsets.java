@@ -35,7 +35,7 @@ final class FakeOffsets extends OffsetServiceGrpc.OffsetServiceImplBase {
                 return;
             }
             FakeGroup group = cluster.group();
-            group.commits++;
+            group.commits.add(request);
             FakeGroup.Member member = group.member(request.getMemberId());
             CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
             for (OffsetCommit commit : request.getOffsetsList()) {
@@ -47,7 +47,7 @@ final class FakeOffsets extends OffsetServiceGrpc.OffsetServiceImplBase {
                             .setCode(Status.Code.FAILED_PRECONDITION.value())
                             .setReason("PARTITION_NOT_OWNED")
                             .setMessage("fake"));
-                } else {
+                } else if (group.isInOrder(target, request)) {
                     group.commit(target, commit.getOffset(), commit.getMetadata());
                 }
                 response.addOffsets(committed);

@@ -403,7 +403,8 @@ public final class OffsetApi {
             if (!change.hasError()) {
                 updates.put(
                         offsets.get(i).key(),
-                        new CommittedOffset(change.getNewOffset(), CommittedOffset.NO_EPOCH, "", 0, 0, 0));
+                        new CommittedOffset(change.getNewOffset(), CommittedOffset.NO_EPOCH, "", 0, 0, 0)
+                                .committedBy(request.getCommitterId(), request.getCommitSequence()));
             }
         }
         if (request.getValidateOnly()) {

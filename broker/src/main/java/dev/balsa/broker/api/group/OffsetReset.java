@@ -4,6 +4,7 @@ import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.FailureException;
@@ -77,6 +78,13 @@ final class OffsetReset {
             change.setOldOffset(before.offsetOrZero());
         }
         position.match(log -> setNewOffset(change, log), CommonMessages.into(change::setError));
+        CommittedOffset present = before.committed();
+        if (!change.hasError()
+                && present != null
+                && present.supersedes(request.getCommitterId(), request.getCommitSequence())) {
+            // The coordinator ignores this reset, so a repeated shift must not be reported as a second one.
+            change.setNewOffset(present.offset());
+        }
         return change.build();
     }
 

@@ -106,6 +106,7 @@ public record RestoreAgent(
                 row.getGroup(),
                 new TreeMap<>(Map.of(
                         new PartitionKey(UUID.fromString(row.getTopicId()), row.getPartition()),
-                        new CommittedOffset(row.getOffset(), row.getLeaderEpoch(), row.getMetadata(), 0, 0, 0))));
+                        new CommittedOffset(row.getOffset(), row.getLeaderEpoch(), row.getMetadata(), 0, 0, 0)
+                                .committedBy(row.getCommitterId(), row.getCommitSequence()))));
     }
 }

@@ -95,10 +95,13 @@ final class GroupRecordCodec {
         GroupOffsetsCommitted.Builder message = GroupOffsetsCommitted.newBuilder();
         offsets.forEach((partition, offset) -> {
             // Fields shared by all offsets of the commit are written once.
-            message.setWriterEpoch(offset.writerEpoch()).setSequence(offset.sequence());
+            message.setWriterEpoch(offset.writerEpoch())
+                    .setCommitterId(offset.committerId())
+                    .setSequence(offset.sequence());
             message.addOffsets(GroupValueCodec.write(partition, offset).toBuilder()
                     .clearCommittedAtMs()
                     .clearWriterEpoch()
+                    .clearCommitterId()
                     .clearSequence());
         });
         return message.build();
@@ -202,6 +205,7 @@ final class GroupRecordCodec {
                     GroupValueCodec.partition(offset),
                     GroupValueCodec.read(offset.toBuilder()
                             .setWriterEpoch(message.getWriterEpoch())
+                            .setCommitterId(message.getCommitterId())
                             .setSequence(message.getSequence())
                             .build()));
         }

@@ -196,6 +196,7 @@ final class GroupValueCodec {
                 .setMetadata(offset.metadata())
                 .setCommittedAtMs(offset.committedAtMs())
                 .setWriterEpoch(offset.writerEpoch())
+                .setCommitterId(offset.committerId())
                 .setSequence(offset.sequence())
                 .setRecoveryTerm(offset.recoveryTerm())
                 .build();
@@ -212,6 +213,7 @@ final class GroupValueCodec {
                 message.getMetadata(),
                 message.getCommittedAtMs(),
                 message.getWriterEpoch(),
+                message.getCommitterId(),
                 message.getSequence(),
                 message.getRecoveryTerm());
     }

@@ -41,6 +41,8 @@ public final class OffsetExporter implements CoordinatorCapture.RowExporter {
                 .setPartition(partition.partition())
                 .setOffset(offset.offset())
                 .setLeaderEpoch(offset.leaderEpoch())
-                .setMetadata(offset.metadata()));
+                .setMetadata(offset.metadata())
+                .setCommitterId(offset.committerId())
+                .setCommitSequence(offset.committerId() == 0 ? 0 : offset.sequence()));
     }
 }

@@ -207,16 +207,33 @@ public sealed interface GroupRequest {
     /**
      * @param memberId empty for a commit without group membership
      * @param instanceId empty for dynamic members, or if omitted
+     * @param committerId the client that {@code sequence} counts the commits of; 0 if it counts those of the member
      */
     record Commit(
-            String group, String memberId, String instanceId, long memberEpoch, long sequence, List<Offset> offsets)
+            String group,
+            String memberId,
+            String instanceId,
+            long memberEpoch,
+            long committerId,
+            long sequence,
+            List<Offset> offsets)
             implements GroupRequest {
         public Commit {
             offsets = List.copyOf(offsets);
         }
 
+        public Commit(
+                String group,
+                String memberId,
+                String instanceId,
+                long memberEpoch,
+                long sequence,
+                List<Offset> offsets) {
+            this(group, memberId, instanceId, memberEpoch, /* committerId= */ 0, sequence, offsets);
+        }
+
         public Commit withOffsets(List<Offset> others) {
-            return new Commit(group, memberId, instanceId, memberEpoch, sequence, others);
+            return new Commit(group, memberId, instanceId, memberEpoch, committerId, sequence, others);
         }
 
         /**

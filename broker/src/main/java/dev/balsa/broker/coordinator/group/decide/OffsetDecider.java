@@ -198,10 +198,13 @@ final class OffsetDecider {
         return state.pending().of(group).containsKey(partition);
     }
 
-    /** Whether this commit or a later one from the same member and join epoch is already stored. */
+    /** Whether this commit or a later one of the same committer, or else of the same member, is already stored. */
     private static boolean isSuperseded(
             @Nullable Group group, @Nullable Member member, GroupRequest.Commit commit, PartitionKey partition) {
         CommittedOffset present = group == null ? null : group.offsets().get(partition);
+        if (commit.committerId() != 0) {
+            return present != null && present.supersedes(commit.committerId(), commit.sequence());
+        }
         return member != null
                 && present != null
                 && commit.sequence() > 0
@@ -212,12 +215,13 @@ final class OffsetDecider {
     private static CommittedOffset accepted(
             GroupRequest.Commit.Offset offset, @Nullable Member member, GroupRequest.Commit commit) {
         return new CommittedOffset(
-                offset.offset(),
-                offset.leaderEpoch(),
-                offset.metadata(),
-                0,
-                member == null ? 0 : member.joinEpoch(),
-                member == null ? 0 : commit.sequence());
+                        offset.offset(),
+                        offset.leaderEpoch(),
+                        offset.metadata(),
+                        0,
+                        member == null ? 0 : member.joinEpoch(),
+                        member == null ? 0 : commit.sequence())
+                .committedBy(commit.committerId(), commit.sequence());
     }
 
     static Decision set(GroupsState state, GroupRequest.SetOffsets set, TopicCatalog catalog) throws FailureException {
@@ -230,6 +234,12 @@ final class OffsetDecider {
             throw GroupErrors.unstable().toException();
         }
         SortedMap<PartitionKey, CommittedOffset> offsets = new TreeMap<>(set.offsets());
+        offsets.entrySet().removeIf(entry -> {
+            CommittedOffset present = group == null ? null : group.offsets().get(entry.getKey());
+            return present != null
+                    && present.supersedes(
+                            entry.getValue().committerId(), entry.getValue().sequence());
+        });
         offsets.replaceAll((partition, offset) -> offset.committedAfter(catalog.truncations(partition)));
         return offsets.isEmpty() ? Decision.NO_OP : Decision.of(List.of(new OffsetsCommitted(set.group(), offsets)));
     }

@@ -10,7 +10,8 @@ import java.util.List;
  * @param leaderEpoch the epoch of the last consumed record, or {@link #NO_EPOCH}
  * @param committedAtMs the log entry's timestamp
  * @param writerEpoch the committing member's join epoch, or 0 for a non-member
- * @param sequence the member's commit sequence number, or 0
+ * @param committerId the random id of the client that has committed it, or 0
+ * @param sequence the commit's sequence number at that client or member, or 0
  * @param recoveryTerm the term of the partition's latest {@link LogTruncation} at the time of the commit, or 0
  */
 public record CommittedOffset(
@@ -19,14 +20,15 @@ public record CommittedOffset(
         String metadata,
         long committedAtMs,
         long writerEpoch,
+        long committerId,
         long sequence,
         int recoveryTerm) {
     public static final int NO_EPOCH = -1;
 
-    /** An offset that predates every recovery of its partition. */
+    /** An offset without a committer id that predates every recovery of its partition. */
     public CommittedOffset(
             long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
-        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, 0);
+        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, 0, sequence, 0);
     }
 
     /**
@@ -37,10 +39,27 @@ public record CommittedOffset(
         return offset >= 0;
     }
 
+    /** Returns this offset as a client's commit with this sequence number; unchanged if the id is 0. */
+    public CommittedOffset committedBy(long id, long number) {
+        return id == 0
+                ? this
+                : new CommittedOffset(
+                        offset, leaderEpoch, metadata, committedAtMs, writerEpoch, id, number, recoveryTerm);
+    }
+
+    /**
+     * Whether this offset is from that commit of a client, or from a later one. Only the last committer is remembered:
+     * the commits of different clients have no order, so a late one may replace another client's offset in any case.
+     */
+    public boolean supersedes(long id, long number) {
+        return id != 0 && id == committerId && number > 0 && number <= sequence;
+    }
+
     /** Returns this offset as committed after the given recoveries of its partition. */
     public CommittedOffset committedAfter(List<LogTruncation> truncations) {
         int term = truncations.stream().mapToInt(LogTruncation::term).max().orElse(0);
-        return new CommittedOffset(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, term);
+        return new CommittedOffset(
+                offset, leaderEpoch, metadata, committedAtMs, writerEpoch, committerId, sequence, term);
     }
 
     /** Returns where the group resumes: not beyond the point at which a later recovery has truncated the partition. */
@@ -55,6 +74,7 @@ public record CommittedOffset(
         }
         return limit == offset
                 ? this
-                : new CommittedOffset(limit, NO_EPOCH, metadata, committedAtMs, writerEpoch, sequence, recoveryTerm);
+                : new CommittedOffset(
+                        limit, NO_EPOCH, metadata, committedAtMs, writerEpoch, committerId, sequence, recoveryTerm);
     }
 }

@@ -225,6 +225,7 @@ public record GroupsState(
                             offset.metadata(),
                             lastTimeMs,
                             offset.writerEpoch(),
+                            offset.committerId(),
                             offset.sequence(),
                             offset.recoveryTerm()));
         }
