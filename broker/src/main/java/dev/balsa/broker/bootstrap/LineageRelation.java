@@ -19,7 +19,8 @@ sealed interface LineageRelation {
      * The presented lineage has a start that began without something that is remembered.
      *
      * @param partners incarnations that could exchange Raft messages with the directory since that start
-     * @param later the presented branch began after the remembered one, so it is the restored copy
+     * @param later the presented branch is the restored copy: it began after the remembered one, or at a lower journal
+     *     position than a remembered one without partners
      */
     record Forked(Set<String> partners, boolean later) implements LineageRelation {}
 
@@ -30,12 +31,16 @@ sealed interface LineageRelation {
             if (start.getNumber() >= first.getNumber() && start.getNumber() <= last.getNumber()) {
                 DirectoryStart known = remembered.getStarts((int) (start.getNumber() - first.getNumber()));
                 if (known.getId() != start.getId()) {
-                    return forked(presented, start, start.getTimeMs() > known.getTimeMs());
+                    // If the original was put back, its start is the latest, but the copy is still what lost writes.
+                    boolean lostWrites = !reaches(start.getPositionsList(), known.getPositionsList())
+                            && partnersSince(remembered, known).isEmpty();
+                    return new Forked(
+                            partnersSince(presented, start), lostWrites || start.getTimeMs() > known.getTimeMs());
                 }
             } else if (start.getNumber() == last.getNumber() + 1) {
                 return reaches(start.getPositionsList(), remembered.getPositionsList())
                         ? new Continues()
-                        : forked(presented, start, true);
+                        : new Forked(partnersSince(presented, start), true);
             }
         }
         boolean continues = lastStart(presented).getNumber() >= last.getNumber()
@@ -47,15 +52,21 @@ sealed interface LineageRelation {
         return lineage.getStartsList().getLast();
     }
 
+    /** Returns whether the last start has recorded this incarnation as a partner. */
+    static boolean hasPartner(DirectoryLineage lineage, String incarnation) {
+        return lineage.getPartnersOrDefault(incarnation, 0)
+                == lastStart(lineage).getNumber();
+    }
+
     /** Returns whether every journal is at least at the required position. */
     static boolean reaches(List<Long> positions, List<Long> required) {
         return positions.size() == required.size()
                 && IntStream.range(0, required.size()).allMatch(i -> positions.get(i) >= required.get(i));
     }
 
-    private static Forked forked(DirectoryLineage lineage, DirectoryStart start, boolean later) {
+    private static Set<String> partnersSince(DirectoryLineage lineage, DirectoryStart start) {
         Set<String> partners = new TreeSet<>(lineage.getPartnersMap().keySet());
         partners.removeIf(partner -> lineage.getPartnersOrThrow(partner) < start.getNumber());
-        return new Forked(partners, later);
+        return partners;
     }
 }

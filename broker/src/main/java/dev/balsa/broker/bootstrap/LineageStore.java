@@ -147,20 +147,13 @@ public final class LineageStore {
         }
     }
 
-    /** Records in both lineages that this node and a peer may exchange Raft messages from now on. */
-    synchronized void addPartner(DirectoryLineage peer) {
-        remember(withPartner(peer, own));
-        own = withPartner(own, peer);
+    /** Records that this start may exchange Raft messages with the directory of this incarnation. */
+    synchronized void addPartner(String incarnation) {
+        own = own.toBuilder()
+                .putPartners(incarnation, LineageRelation.lastStart(own).getNumber())
+                .build();
         digest = OptionalLong.empty();
         dirty = true;
-    }
-
-    private static DirectoryLineage withPartner(DirectoryLineage lineage, DirectoryLineage partner) {
-        return lineage.toBuilder()
-                .putPartners(
-                        partner.getIncarnation(),
-                        LineageRelation.lastStart(lineage).getNumber())
-                .build();
     }
 
     /** Returns the fenced directories: incarnation to node id. */

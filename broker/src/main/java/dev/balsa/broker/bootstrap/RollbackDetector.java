@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -68,6 +69,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     /** @param incarnation empty if a third node reported the address */
     private record Announcement(String endpoint, String incarnation) {}
 
+    /** @param restored the incarnation of which that node remembers a lost state */
+    private record Witness(int nodeId, String restored) {}
+
     private final NodeState self;
     private final LineageStore store;
     private final Prober prober;
@@ -84,6 +88,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
 
     private final Set<Integer> checked = new TreeSet<>();
     private final Set<Integer> reportingDuplicate = new TreeSet<>();
+    private final Set<Witness> witnesses = new HashSet<>();
     private final Set<String> loggedRollbacks = new TreeSet<>();
     private volatile List<String> doubts = List.of();
     private long flushDueMs;
@@ -243,9 +248,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
             reportingDuplicate.add(id);
         }
         Contact before = contacts.get(id);
-        receive(
-                response,
-                !request.getBrief() && request.getLineage().getPartnersMap().equals(store.partners()));
+        receive(response, request);
         @SuppressWarnings("ReferenceEquality") // Only accept() replaces the contact.
         boolean isAccepted = contacts.get(id) != before;
         schedule.onResponse(request, response, isAccepted);
@@ -267,7 +270,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     public NodeState onRequest(NodeState request) throws IOException {
         Contact before = contacts.get(request.getNodeId());
         List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
-                ? receive(request, false)
+                ? receive(request, null)
                 : List.of();
         if (!Objects.equals(before, contacts.get(request.getNodeId()))) {
             prober.onProbedBy(request.getNodeId());
@@ -376,9 +379,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     /**
      * Returns the restored directories with which the peer may have diverged from this node.
      *
-     * @param informed the peer built this message knowing all partners of this node
+     * @param request what the peer had seen of this node when it built its message; null unless that is a response
      */
-    private List<String> receive(NodeState peer, boolean informed) throws IOException {
+    private List<String> receive(NodeState peer, @Nullable NodeState request) throws IOException {
         if (isDuplicate(peer)) {
             return List.of();
         }
@@ -393,13 +396,19 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         } else if (relation instanceof LineageRelation.Forked fork) {
             onRollbackOf(peer.getLineage(), fork);
         }
+        boolean informed = request != null
+                && !request.getBrief()
+                && request.getLineage().getPartnersMap().equals(store.partners());
         boolean current = true;
+        boolean mayAdmit = true;
         List<String> abandoned = new ArrayList<>();
         for (DirectoryLineage known : peer.getKnownList()) {
             if (known.getIncarnation().equals(self.getIncarnation())) {
                 current = checkOwn(known, peer.getNodeId(), informed);
             } else if (!peer.getBrief() && checkThirdParty(known, peer)) {
                 abandoned.add(known.getIncarnation());
+            } else if (!peer.getBrief()) {
+                mayAdmit &= checkWitness(known, peer.getNodeId(), request);
             }
         }
         checkAbandoned(peer);
@@ -410,7 +419,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                 && peer.getRunning()
                 && !peer.getIdInUse()
                 && relation instanceof LineageRelation.Continues) {
-            accept(peer);
+            accept(peer, mayAdmit);
         }
         return eviction == null ? abandoned : List.of();
     }
@@ -453,6 +462,22 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         return false;
     }
 
+    /**
+     * Notes whether the peer is a witness against a restored directory that this node follows. Returns false if it has
+     * yet to see that branch's partners, and so to decide whether its logs have diverged from those of this node.
+     */
+    private boolean checkWitness(DirectoryLineage original, int peerId, @Nullable NodeState request) {
+        DirectoryLineage followed = store.peer(original.getIncarnation());
+        if (followed != null
+                && LineageRelation.of(original, followed) instanceof LineageRelation.Forked fork
+                && fork.later()) {
+            witnesses.add(new Witness(peerId, original.getIncarnation()));
+            return fork.partners().isEmpty()
+                    || (request != null && request.getKnownList().contains(followed));
+        }
+        return true;
+    }
+
     private Divergence onRollbackOf(DirectoryLineage restored, LineageRelation.Forked fork) {
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
@@ -486,7 +511,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                         + ", so the logs diverged and acknowledged records may be missing from the cluster");
     }
 
-    private void accept(NodeState peer) throws IOException {
+    private void accept(NodeState peer, boolean mayAdmit) throws IOException {
         int id = peer.getNodeId();
         DirectoryLineage lineage = peer.getLineage();
         contacts.put(id, new Contact(peer.getIncarnation(), peer.getEndpoint(), prober.nowMs()));
@@ -495,16 +520,40 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (before != null && LineageRelation.lastStart(before).equals(LineageRelation.lastStart(lineage))) {
             admitted.put(id, lineage);
         } else if (running && peer.getComplete()) {
-            store.addPartner(lineage);
-            flush();
-            // A silent peer may be a witness against this one: compare lineages again before replicating with it.
-            revokeIf(other -> recentContact(other.getNodeId()) == null);
-            admitted.put(id, lineage);
-            host.admissionChanged(id, true);
+            admitted.remove(id);
+            if (recordPartner(peer) && mayAdmit) {
+                admit(lineage);
+            }
         } else if (running) {
             admitted.remove(id);
             prober.probeNow(id);
         }
+    }
+
+    /**
+     * Returns whether both nodes have recorded each other as partners. Witnesses decide by that record, so it must be
+     * the same whichever node they ask, even if a response is lost. A node therefore writes only its own record, and
+     * only for a peer that remembers this start and so can no longer become a witness against it.
+     */
+    private boolean recordPartner(NodeState peer) throws IOException {
+        boolean isRemembered = peer.getKnownList().stream()
+                .anyMatch(known -> known.getIncarnation().equals(self.getIncarnation())
+                        && LineageRelation.lastStart(known).getId() == startId());
+        if (isRemembered && !LineageRelation.hasPartner(store.own(), peer.getIncarnation())) {
+            store.addPartner(peer.getIncarnation());
+            schedule.requireComplete(peer.getNodeId());
+            prober.probeNow(peer.getNodeId());
+        }
+        flush();
+        return isRemembered && LineageRelation.hasPartner(peer.getLineage(), self.getIncarnation());
+    }
+
+    private void admit(DirectoryLineage peer) {
+        // A witness against this peer has to compare lineages again, and a silent node may be one.
+        revokeIf(other -> recentContact(other.getNodeId()) == null
+                || witnesses.contains(new Witness(other.getNodeId(), peer.getIncarnation())));
+        admitted.put(peer.getNodeId(), peer);
+        host.admissionChanged(peer.getNodeId(), true);
     }
 
     private void revokeIf(Predicate<DirectoryLineage> condition) {

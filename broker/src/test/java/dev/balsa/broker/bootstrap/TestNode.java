@@ -31,7 +31,7 @@ final class TestNode implements RollbackDetector.Host {
         }
 
         TestNode format(ReplicaId id, String host) throws IOException {
-            return new TestNode(this, id, host, LineageState.getDefaultInstance());
+            return new TestNode(this, id, host, LineageState.getDefaultInstance(), 0);
         }
     }
 
@@ -47,11 +47,14 @@ final class TestNode implements RollbackDetector.Host {
             Runnable::run);
     final LineageStore store;
     final RollbackDetector detector;
+    long journalPosition;
 
-    private TestNode(Cluster cluster, ReplicaId id, String host, LineageState stored) throws IOException {
+    private TestNode(Cluster cluster, ReplicaId id, String host, LineageState stored, long recoveredPosition)
+            throws IOException {
         this.cluster = cluster;
         this.id = id;
         this.host = host;
+        this.journalPosition = recoveredPosition;
         cluster.groups.stream()
                 .flatMap(List::stream)
                 .forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
@@ -71,16 +74,16 @@ final class TestNode implements RollbackDetector.Host {
         DirectoryStart start = DirectoryStart.newBuilder()
                 .setId(starts)
                 .setTimeMs(starts)
-                .addPositions(0)
+                .addPositions(recoveredPosition)
                 .build();
-        store = LineageStore.open(disk, DATA, self, start, () -> List.of(0L));
+        store = LineageStore.open(disk, DATA, self, start, () -> List.of(journalPosition));
         detector = new RollbackDetector(self, store, prober, this, 0);
         detector.started();
     }
 
     TestNode copyTo(String otherHost) throws IOException {
         store.flush();
-        return new TestNode(cluster, id, otherHost, new LineageFile(disk, DATA).read());
+        return new TestNode(cluster, id, otherHost, new LineageFile(disk, DATA).read(), journalPosition);
     }
 
     TestNode restart() throws IOException {

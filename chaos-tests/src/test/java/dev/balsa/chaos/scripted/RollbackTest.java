@@ -11,12 +11,14 @@ import dev.balsa.log.store.StoreInspection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data directories that are restored from older copies. Broker 2 is restored, 1 is the witness, and 3 lags. */
@@ -95,6 +97,40 @@ class RollbackTest {
         assertTrue(payloads(witness, kept).contains("second"));
         witness.disk().rename(kept, Path.of("/reviewed"));
         cluster.await("the report ends", () -> witness.node().divergences().isEmpty());
+    }
+
+    /** The link is slow, so for a while only one of nodes 2 and 3 knows that they have met. */
+    @ParameterizedTest
+    @CsvSource({
+        "2, 3, 0",
+        "2, 3, 300",
+        "2, 3, 600",
+        "2, 3, 900",
+        "2, 3, 1500",
+        "2, 3, 2500",
+        "3, 2, 0",
+        "3, 2, 300",
+        "3, 2, 600",
+        "3, 2, 900",
+        "3, 2, 1500",
+        "3, 2, 2500"
+    })
+    void witnessThatReturnsDuringAnAdmissionQuarantinesOneNode(int slowFrom, int slowTo, int afterMs)
+            throws IOException {
+        restoreWhileThirdLags();
+        cluster.start(3);
+        cluster.delay(slowFrom, slowTo, Duration.ofSeconds(1));
+        cluster.start(2);
+        cluster.advance(Duration.ofMillis(afterMs));
+
+        cluster.start(1);
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.heal();
+
+        List<List<String>> causes = List.of(quarantineCauses(1), quarantineCauses(2), quarantineCauses(3));
+        assertEquals(1, causes.stream().mapToInt(List::size).sum(), causes::toString);
+        steps.awaitReady(1, 2, 3);
+        cluster.via(3).produce("t", 0, "last");
     }
 
     @Test
