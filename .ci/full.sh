@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests other-tests unit-seeds raft-seeds cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
+  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
@@ -57,6 +57,11 @@ part_unit-seeds() {
 
 part_raft-seeds() {
   ./balsa simulate --from "$seed" --seeds 1000
+}
+
+part_models() {
+  require_debian spin:spin gcc:gcc /usr/include/stdio.h:libc6-dev
+  chaos-tests/check-models
 }
 
 # The gate runs the first 40 seeds.
