@@ -71,8 +71,8 @@ public final class GroupLiveness {
 
     /** Returns the liveness of a replica without a host, which sends heartbeats as leader. */
     public static GroupLiveness standalone(ReplicaId self, LivenessTimeouts timeouts) {
-        return new GroupLiveness(
-                new PeerLiveness(0, (_, _) -> {}), RaftGroupId.METADATA, self, timeouts, () -> {}, _ -> {});
+        PeerLiveness unused = new PeerLiveness(/* endpoint= */ 0, /* maxPermits= */ 1, (_, _) -> {});
+        return new GroupLiveness(unused, RaftGroupId.METADATA, self, timeouts, () -> {}, _ -> {});
     }
 
     // ---- for the host -------------------------------------------------------------------------------------------

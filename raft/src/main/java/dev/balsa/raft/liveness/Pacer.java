@@ -15,9 +15,8 @@ import java.util.SequencedSet;
  * the brokers complete. Like TCP's congestion window, the limit halves when permits expire, and grows as they end.
  */
 final class Pacer {
-    static final int MAX_PERMITS = 128;
-
-    private static final int MIN_PERMITS = 16;
+    /** The limit shrinks by this factor at most. */
+    private static final int MAX_REDUCTION = 8;
 
     /** Multiplies the limit, so that groups with clients never queue behind a full window of idle ones. */
     private static final int CLIENT_FACTOR = 3;
@@ -33,11 +32,14 @@ final class Pacer {
     /** The tick at which each permit was granted, oldest first. */
     private final SequencedMap<GroupLiveness, Long> permits = new LinkedHashMap<>();
 
+    private final int maxPermits;
     private int queued;
-    private int window = MAX_PERMITS;
+    private int window;
     private long halvedTick;
 
-    Pacer() {
+    Pacer(int maxPermits) {
+        this.maxPermits = maxPermits;
+        this.window = maxPermits;
         // A group may queue again when it gets its permit, which must not change the map while it is iterated.
         for (Priority priority : Priority.values()) {
             queues.put(priority, new LinkedHashSet<>());
@@ -79,7 +81,7 @@ final class Pacer {
     void end(GroupLiveness group) {
         group.hasPermit = false;
         permits.remove(group);
-        window = Math.min(window + 1, MAX_PERMITS);
+        window = Math.min(window + 1, maxPermits);
     }
 
     private void expire(long tick) {
@@ -89,7 +91,7 @@ final class Pacer {
             // Permits from before the last reduction say nothing about its effect.
             if (expired.getValue() >= halvedTick) {
                 halvedTick = tick;
-                window = Math.max(window / 2, MIN_PERMITS);
+                window = Math.max(window / 2, Math.ceilDiv(maxPermits, MAX_REDUCTION));
             }
         }
     }

@@ -25,7 +25,7 @@ public final class PeerLiveness {
 
     private final long endpoint;
     private final BiConsumer<Route, RaftMessage> transport;
-    private final Pacer pacer = new Pacer();
+    private final Pacer pacer;
     private final Map<SessionId, LeaderSession> leading = new LinkedHashMap<>();
     private final Map<FollowerSession.Key, FollowerSession> following = new LinkedHashMap<>();
     private final Map<SessionId, FollowerSession> followingById = new HashMap<>();
@@ -40,12 +40,14 @@ public final class PeerLiveness {
 
     /**
      * @param endpoint random, so that no other event loop or process uses it or the ids that follow it
+     * @param maxPermits groups that may hold an election or invite a returning follower at a time, at least 1
      * @param transport sends a message without calling back; may lose, duplicate and reorder messages
      */
-    public PeerLiveness(long endpoint, BiConsumer<Route, RaftMessage> transport) {
+    public PeerLiveness(long endpoint, int maxPermits, BiConsumer<Route, RaftMessage> transport) {
         this.endpoint = endpoint;
         this.lastId = endpoint;
         this.transport = transport;
+        this.pacer = new Pacer(maxPermits);
     }
 
     /**

@@ -98,7 +98,7 @@ final class GroupLoop {
      * @param wakeUp called from any thread after it enqueues work
      */
     GroupLoop(HostSettings settings, HostDependencies dependencies, long endpoint, Runnable wakeUp) {
-        this.liveness = new PeerLiveness(endpoint, this::post);
+        this.liveness = new PeerLiveness(endpoint, settings.maxPermits(), this::post);
         this.settings = settings;
         this.dependencies = dependencies;
         this.wakeUp = wakeUp;

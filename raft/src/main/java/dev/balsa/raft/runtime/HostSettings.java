@@ -11,6 +11,7 @@ package dev.balsa.raft.runtime;
  * @param deliveryBytes size of one segment read for a listener that is catching up
  * @param cacheBytes cache for stored entries, split equally among a loop's groups. Without a shared limit, entries of a
  *     thousand groups would live for seconds and be copied repeatedly by the garbage collector
+ * @param maxPermits groups of a loop that may hold an election or invite a returning follower at a time, at least 1
  */
 public record HostSettings(
         int loops,
@@ -19,7 +20,8 @@ public record HostSettings(
         long mailboxBytes,
         int maxBlockingTasks,
         int deliveryBytes,
-        long cacheBytes) {
+        long cacheBytes,
+        int maxPermits) {
     public static final HostSettings DEFAULT = new HostSettings(
             /* loops= */ 1,
             /* tickNanos= */ 50_000_000L,
@@ -27,11 +29,12 @@ public record HostSettings(
             /* mailboxBytes= */ 32L << 20,
             /* maxBlockingTasks= */ 16,
             /* deliveryBytes= */ 1 << 20,
-            /* cacheBytes= */ 16L << 20);
+            /* cacheBytes= */ 16L << 20,
+            /* maxPermits= */ 128);
 
     public HostSettings {
-        if (loops < 1 || tickNanos < 1 || maxIterationEvents < 1 || maxBlockingTasks < 1) {
-            throw new IllegalArgumentException("loops, ticks, events and reads must be at least 1");
+        if (loops < 1 || tickNanos < 1 || maxIterationEvents < 1 || maxBlockingTasks < 1 || maxPermits < 1) {
+            throw new IllegalArgumentException("loops, ticks, events, reads and permits must be at least 1");
         }
     }
 
@@ -42,11 +45,23 @@ public record HostSettings(
 
     public HostSettings withCacheBytes(long bytes) {
         return new HostSettings(
-                loops, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, bytes);
+                loops, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, bytes, maxPermits);
     }
 
     public HostSettings withLoops(int count) {
         return new HostSettings(
-                count, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, cacheBytes);
+                count,
+                tickNanos,
+                maxIterationEvents,
+                mailboxBytes,
+                maxBlockingTasks,
+                deliveryBytes,
+                cacheBytes,
+                maxPermits);
+    }
+
+    public HostSettings withMaxPermits(int count) {
+        return new HostSettings(
+                loops, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, cacheBytes, count);
     }
 }

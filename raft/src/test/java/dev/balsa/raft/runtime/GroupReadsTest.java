@@ -32,7 +32,8 @@ class GroupReadsTest {
                 /* mailboxBytes= */ 1 << 20,
                 /* maxBlockingTasks= */ 4,
                 /* deliveryBytes= */ 512,
-                /* cacheBytes= */ 1 << 20);
+                /* cacheBytes= */ 1 << 20,
+                /* maxPermits= */ 128);
         TestCluster cluster = new TestCluster(seed, 3, small, SMALL);
         cluster.createGroups(1);
         cluster.brokers.forEach(cluster::boot);

@@ -44,7 +44,8 @@ class LoopDriverTest {
             /* mailboxBytes= */ 1 << 20,
             /* maxBlockingTasks= */ 4,
             /* deliveryBytes= */ 1 << 20,
-            /* cacheBytes= */ 1 << 20);
+            /* cacheBytes= */ 1 << 20,
+            /* maxPermits= */ 128);
 
     private static final PeerTransport NO_PEERS = new PeerTransport() {
         @Override
@@ -226,7 +227,8 @@ class LoopDriverTest {
                 /* mailboxBytes= */ 1 << 20,
                 /* maxBlockingTasks= */ 4,
                 /* deliveryBytes= */ 1 << 20,
-                /* cacheBytes= */ 1 << 20);
+                /* cacheBytes= */ 1 << 20,
+                /* maxPermits= */ 128);
         try (Journal journal = new Journal()) {
             MultiRaftHost host = host(rareTicks, journal, cause -> {});
             RaftGroup group = start(host, journal, new Counter());

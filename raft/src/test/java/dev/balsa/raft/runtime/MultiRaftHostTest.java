@@ -157,7 +157,8 @@ class MultiRaftHostTest {
                 usual.mailboxBytes(),
                 usual.maxBlockingTasks(),
                 usual.deliveryBytes(),
-                cacheBytes);
+                cacheBytes,
+                usual.maxPermits());
         TestCluster cluster = new TestCluster(3, 3, settings, RaftSettings.DEFAULT);
         cluster.createGroups(groups);
         cluster.brokers.forEach(cluster::boot);

@@ -190,6 +190,7 @@ public final class SimNode implements SimDisk.Owner {
         RecoveredLog recovered = disk.recover();
         PeerLiveness sessions = new PeerLiveness(
                 context.stream("endpoint-" + number + "-" + process).nextLong(),
+                /* maxPermits= */ 128,
                 (route, message) -> send(new Effects.Send(route.peer(), message)));
         liveness = sessions;
         GroupLiveness member = new GroupLiveness(
