@@ -4,10 +4,27 @@ package dev.balsa.raft.core;
 final class Campaign {
     private Campaign() {}
 
-    /** Starts a pre-vote, or becomes a follower with a new timeout if this replica is not eligible. */
+    /** Starts a pre-vote, or becomes a follower if this replica is not eligible or cannot reach a majority. */
     static RoleState beginIfAllowed(GroupState state, Effects out) {
         state.clearLeader();
-        return mayLead(state, out) ? PreCandidateRole.begin(state, out) : new FollowerRole(state);
+        if (!mayLead(state, out)) {
+            state.liveness.cancelPermit();
+            return new FollowerRole(state);
+        }
+        if (isMajorityAbsent(state)) {
+            out.mark("campaign-awaits-majority");
+            return FollowerRole.awaitingMajority(state);
+        }
+        return PreCandidateRole.begin(state, out);
+    }
+
+    /** Whether {@link #beginIfAllowed} may start work, which must be paced. */
+    static boolean needsPermit(GroupState state) {
+        return state.mayCampaign() && !isMajorityAbsent(state);
+    }
+
+    private static boolean isMajorityAbsent(GroupState state) {
+        return state.liveness.isMajorityAbsent(state.configuration().voters());
     }
 
     /** Whether this replica is eligible to become leader. */

@@ -28,6 +28,9 @@ final class FollowerRole implements RoleState {
 
     private boolean isAwaitingPermit;
 
+    /** Whether the awaited permit is requested only when a voter's broker returns. */
+    private boolean isAwaitingMajority;
+
     /** Lowest by default, so that repeated campaigns cannot starve the first ones of other groups. */
     private Priority priority = Priority.RETRY;
 
@@ -67,6 +70,14 @@ final class FollowerRole implements RoleState {
         return role;
     }
 
+    /** The role of a replica that cannot reach a majority. It runs no timer and holds no permit. */
+    static FollowerRole awaitingMajority(GroupState state) {
+        state.liveness.awaitMajority(state.configuration().voters());
+        FollowerRole role = awaitingPermit(state);
+        role.isAwaitingMajority = true;
+        return role;
+    }
+
     @Override
     public Role role() {
         return Role.FOLLOWER;
@@ -91,10 +102,17 @@ final class FollowerRole implements RoleState {
 
     /** New groups are not paced: their creation is, and a delay would let other replicas overtake the preferred one. */
     private boolean tryAcquirePermit() {
-        return state.term() == 0 || !state.mayCampaign() || state.liveness.tryAcquirePermit(priority);
+        return state.term() == 0 || !Campaign.needsPermit(state) || state.liveness.tryAcquirePermit(priority);
     }
 
     RoleState onPermit(Effects out) {
+        if (isAwaitingMajority && Campaign.needsPermit(state)) {
+            // The other voters notice the end of a network partition at the same time, and a leader may exist.
+            resetDeadline();
+            int maxWaitTicks = state.settings.reconnectTicksMax() - state.settings.reconnectTicksMin();
+            deadlineTick = state.tick() + state.randomTicks(0, maxWaitTicks);
+            return tick(out);
+        }
         if (isAwaitingPermit) {
             return Campaign.beginIfAllowed(state, out);
         }
@@ -115,6 +133,9 @@ final class FollowerRole implements RoleState {
                 : state.tick() - state.ticksSinceLeaderContact() + state.settings.electionTicksMin();
         deadlineTick = Math.max(earliestTick, state.tick() + waitTicks - state.settings.reconnectTicksMin());
         state.withdrawFromSession();
+        if (!Campaign.needsPermit(state)) {
+            state.liveness.cancelPermit();
+        }
     }
 
     /** Restarts the election timeout, which did not run while the replica was asleep. */
@@ -127,6 +148,7 @@ final class FollowerRole implements RoleState {
     private void resetDeadline() {
         deadlineTick = state.tick() + timeoutTicks + state.liveness.graceTicks();
         isAwaitingPermit = false;
+        isAwaitingMajority = false;
     }
 
     /** An observer needs every tick, to schedule its hello messages. */

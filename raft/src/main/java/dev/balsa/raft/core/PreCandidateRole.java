@@ -68,7 +68,7 @@ final class PreCandidateRole implements RoleState {
     public RoleState tick(Effects out) {
         if (state.tick() >= deadlineTick) {
             state.liveness.releasePermit();
-            return state.liveness.tryAcquirePermit(Priority.RETRY)
+            return !Campaign.needsPermit(state) || state.liveness.tryAcquirePermit(Priority.RETRY)
                     ? Campaign.beginIfAllowed(state, out)
                     : FollowerRole.awaitingPermit(state);
         }

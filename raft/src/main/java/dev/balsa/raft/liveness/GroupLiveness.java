@@ -3,6 +3,7 @@ package dev.balsa.raft.liveness;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
+import dev.balsa.raft.quorum.Majority;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -36,6 +37,9 @@ public final class GroupLiveness {
     private boolean areClientsAnnounced;
 
     private List<Link> links = List.of();
+
+    /** The absent voters for which this replica waits before it campaigns. */
+    private List<Link> awaited = List.of();
 
     /** The peers that may be in a session under this leader in {@link #term}. */
     private List<ReplicaId> invited = List.of();
@@ -98,6 +102,7 @@ public final class GroupLiveness {
             leaveSession();
         }
         releaseFollowers();
+        stopAwaiting();
         liveness.pacer().dequeue(this);
         releasePermit();
     }
@@ -133,7 +138,7 @@ public final class GroupLiveness {
     public void onClientWaiting() {
         clientTick = liveness.tick();
         if (queuedAs != null) {
-            requestPermit();
+            requestPermit(queuedAs);
         }
         if (!areClientsAnnounced) {
             links.forEach(Link::repeatNotice);
@@ -162,6 +167,7 @@ public final class GroupLiveness {
     public void onElected() {
         clientTick = NEVER;
         areClientsAnnounced = false;
+        stopAwaiting();
     }
 
     private boolean hasWaitingClients() {
@@ -176,23 +182,20 @@ public final class GroupLiveness {
 
     /** Whether the replica may campaign now. If not, it is queued for a permit. */
     public boolean tryAcquirePermit(Priority wanted) {
-        if (tryAcquireSparePermit()) {
+        if (tryAcquireNow(priority(wanted))) {
             return true;
         }
         requestPermit(wanted);
         return false;
     }
 
-    /** Like {@link #tryAcquirePermit}, but never queues the replica. */
-    public boolean tryAcquireSparePermit() {
-        if (!usesSessions() || !isPaced || hasPermit) {
-            return true;
-        }
-        if (liveness.pacer().hasRoom()) {
-            liveness.pacer().begin(this, liveness.tick());
-            return true;
-        }
-        return false;
+    /** Whether this leader may transfer its leadership now. Never queues the replica. */
+    public boolean tryAcquireTransferPermit() {
+        return tryAcquireNow(Priority.TRANSFER);
+    }
+
+    private boolean tryAcquireNow(Priority priority) {
+        return !usesSessions || !isPaced || hasPermit || liveness.pacer().tryBegin(this, priority, liveness.tick());
     }
 
     /** Requests a permit for the next tick, beyond the limit if necessary. */
@@ -204,6 +207,43 @@ public final class GroupLiveness {
         if (hasPermit) {
             liveness.pacer().end(this);
         }
+    }
+
+    /** Returns a permit that the replica cannot use. */
+    public void cancelPermit() {
+        liveness.pacer().cancel(this);
+    }
+
+    /**
+     * Whether the brokers of so many voters are {@link #isAbsent absent} that no campaign can succeed. Always false for
+     * a replica that is not paced, whose campaigns delay no others.
+     */
+    public boolean isMajorityAbsent(List<ReplicaId> voters) {
+        return usesSessions
+                && isPaced
+                && !Majority.isReached(voters.size() - absent(voters).size(), voters.size());
+    }
+
+    /** Returns the replica's permit, and requests another once the broker of an absent voter responds. */
+    public void awaitMajority(List<ReplicaId> voters) {
+        cancelPermit();
+        stopAwaiting();
+        awaited = absent(voters).stream().map(this::newWatch).toList();
+    }
+
+    private List<ReplicaId> absent(List<ReplicaId> voters) {
+        return voters.stream()
+                .filter(voter -> !voter.equals(self) && isAbsent(voter))
+                .toList();
+    }
+
+    private Link newWatch(ReplicaId peer) {
+        return new Link(this, liveness.leaderSession(route(peer), LeaderSession.WATCH, timeouts), term);
+    }
+
+    private void stopAwaiting() {
+        awaited.forEach(Link::close);
+        awaited = List.of();
     }
 
     void requestPermit() {
@@ -218,6 +258,9 @@ public final class GroupLiveness {
         if (!hasRecentWrites() && !hasWaitingClients() && !(session != null && areClientsAnnounced)) {
             return ifIdle;
         }
+        if (ifIdle == Priority.RETRY || ifIdle == Priority.CLIENT_RETRY) {
+            return Priority.CLIENT_RETRY;
+        }
         if (session != null && !isFirstSuccessor) {
             return Priority.STANDBY;
         }
@@ -225,6 +268,7 @@ public final class GroupLiveness {
     }
 
     void onPermit() {
+        stopAwaiting();
         onPermit.run();
     }
 
@@ -299,6 +343,7 @@ public final class GroupLiveness {
         session = joined;
         term = leaderTerm;
         isFirstSuccessor = succeedsFirst;
+        stopAwaiting();
     }
 
     void onCommitNotice(RaftMessage.CommitNotice notice) {

@@ -3,8 +3,8 @@ package dev.balsa.raft.liveness;
 import dev.balsa.raft.message.RaftMessage;
 
 /**
- * A leader's use of the liveness session that one of its followers has joined, or its watch for an absent broker. Ticks
- * are those of the leader's core. Not thread-safe.
+ * A leader's use of the liveness session that one of its followers has joined, or any replica's watch for an absent
+ * broker. Ticks are those of the replica's core. Not thread-safe.
  */
 public final class Link {
     final GroupLiveness group;

@@ -13,6 +13,9 @@ import java.util.SequencedSet;
  * responses that each of them waits for, until they all time out. Permits are granted together at a tick, so that their
  * messages share frames and their votes share an fsync, and end when the work is done, so that the rate follows what
  * the brokers complete. Like TCP's congestion window, the limit halves when permits expire, and grows as they end.
+ *
+ * <p>Each priority may hold a share of the limit whatever the others hold, so groups that fail again and again starve
+ * no others.
  */
 final class Pacer {
     /** The limit shrinks by this factor at most. */
@@ -21,16 +24,27 @@ final class Pacer {
     /** Multiplies the limit, so that groups with clients never queue behind a full window of idle ones. */
     private static final int CLIENT_FACTOR = 3;
 
-    /** Bounds the work of one tick if permits are released at once. */
+    /** Divides the limit into the share of one priority. */
+    private static final int SHARE_DIVISOR = 8;
+
+    /** Bounds the work of one tick, beyond the shares, if permits are released at once. */
     private static final int MAX_STARTS_PER_TICK = 512;
 
     /** Frees the permit of a group whose peers do not respond. */
     private static final int PERMIT_TICKS = 10;
 
-    private final Map<Priority, SequencedSet<GroupLiveness>> queues = new EnumMap<>(Priority.class);
+    /** The groups of one priority. */
+    private static final class Lane {
+        final SequencedSet<GroupLiveness> queue = new LinkedHashSet<>();
+        int heldPermits;
+    }
 
-    /** The tick at which each permit was granted, oldest first. */
-    private final SequencedMap<GroupLiveness, Long> permits = new LinkedHashMap<>();
+    private record Permit(Lane lane, long grantedTick) {}
+
+    private final Map<Priority, Lane> lanes = new EnumMap<>(Priority.class);
+
+    /** Oldest first. */
+    private final SequencedMap<GroupLiveness, Permit> permits = new LinkedHashMap<>();
 
     private final int maxPermits;
     private int queued;
@@ -42,7 +56,7 @@ final class Pacer {
         this.window = maxPermits;
         // A group may queue again when it gets its permit, which must not change the map while it is iterated.
         for (Priority priority : Priority.values()) {
-            queues.put(priority, new LinkedHashSet<>());
+            lanes.put(priority, new Lane());
         }
     }
 
@@ -50,8 +64,14 @@ final class Pacer {
         return queued == 0;
     }
 
-    boolean hasRoom() {
-        return queued == 0 && permits.size() < window;
+    /** Grants a permit at once, if no group waits and one is free, or if it is within the share of this priority. */
+    boolean tryBegin(GroupLiveness group, Priority priority, long tick) {
+        Lane lane = lane(priority);
+        boolean hasRoom = (queued == 0 && permits.size() < window) || (lane.queue.isEmpty() && unusedShare(lane) > 0);
+        if (hasRoom) {
+            begin(group, lane, tick);
+        }
+        return hasRoom;
     }
 
     /** Queues the group, or raises its priority. */
@@ -59,63 +79,82 @@ final class Pacer {
         if (group.queuedAs == null || priority.compareTo(group.queuedAs) < 0) {
             dequeue(group);
             group.queuedAs = priority;
-            Objects.requireNonNull(queues.get(priority)).add(group);
+            lane(priority).queue.add(group);
             queued++;
         }
     }
 
     void dequeue(GroupLiveness group) {
-        SequencedSet<GroupLiveness> queue = group.queuedAs == null ? null : queues.get(group.queuedAs);
-        if (queue != null) {
-            queue.remove(group);
+        if (group.queuedAs != null) {
+            lane(group.queuedAs).queue.remove(group);
             group.queuedAs = null;
             queued--;
         }
     }
 
-    void begin(GroupLiveness group, long tick) {
-        group.hasPermit = true;
-        permits.putLast(group, tick);
-    }
-
+    /** Ends the permit of a group whose work is done. */
     void end(GroupLiveness group) {
-        group.hasPermit = false;
-        permits.remove(group);
+        cancel(group);
         window = Math.min(window + 1, maxPermits);
     }
 
-    private void expire(long tick) {
-        while (!permits.isEmpty() && tick - permits.firstEntry().getValue() >= PERMIT_TICKS) {
-            Map.Entry<GroupLiveness, Long> expired = permits.pollFirstEntry();
-            expired.getKey().hasPermit = false;
-            // Permits from before the last reduction say nothing about its effect.
-            if (expired.getValue() >= halvedTick) {
-                halvedTick = tick;
-                window = Math.max(window / 2, Math.ceilDiv(maxPermits, MAX_REDUCTION));
-            }
+    /** Ends the group's permit, if it has one, and draws no conclusion about the load. */
+    void cancel(GroupLiveness group) {
+        Permit permit = permits.remove(group);
+        if (permit != null) {
+            permit.lane().heldPermits--;
+            group.hasPermit = false;
         }
     }
 
     void onTick(long tick) {
         expire(tick);
         int budget = MAX_STARTS_PER_TICK;
-        for (Map.Entry<Priority, SequencedSet<GroupLiveness>> entry : queues.entrySet()) {
-            SequencedSet<GroupLiveness> queue = entry.getValue();
+        for (Map.Entry<Priority, Lane> entry : lanes.entrySet()) {
+            Lane lane = entry.getValue();
             int limit = switch (entry.getKey()) {
                 case IMMEDIATE -> Integer.MAX_VALUE;
                 case WRITERS, CLIENTS -> CLIENT_FACTOR * window;
                 case STANDBY -> (CLIENT_FACTOR - 1) * window;
-                case DESIGNATED, NORMAL, RETRY -> window;
+                case CLIENT_RETRY, DESIGNATED, NORMAL, RETRY, TRANSFER -> window;
             };
-            for (; budget > 0 && !queue.isEmpty() && permits.size() < limit; budget--) {
-                // The designated replicas of the same groups go first to last on another broker. In the same order, the
-                // two would campaign for the same groups at the same time and split every vote.
-                boolean isReversed = entry.getKey() == Priority.NORMAL || entry.getKey() == Priority.STANDBY;
-                GroupLiveness group = isReversed ? queue.getLast() : queue.getFirst();
+            // The designated replicas of the same groups go first to last on another broker. In the same order, the
+            // two would campaign for the same groups at the same time and split every vote.
+            boolean isReversed = entry.getKey() == Priority.NORMAL || entry.getKey() == Priority.STANDBY;
+            int share = unusedShare(lane);
+            for (; !lane.queue.isEmpty() && (share > 0 || (budget > 0 && permits.size() < limit)); share--, budget--) {
+                GroupLiveness group = isReversed ? lane.queue.getLast() : lane.queue.getFirst();
                 dequeue(group);
-                begin(group, tick);
+                begin(group, lane, tick);
                 group.onPermit();
             }
         }
+    }
+
+    private int unusedShare(Lane lane) {
+        return Math.ceilDiv(window, SHARE_DIVISOR) - lane.heldPermits;
+    }
+
+    private void begin(GroupLiveness group, Lane lane, long tick) {
+        cancel(group);
+        group.hasPermit = true;
+        lane.heldPermits++;
+        permits.put(group, new Permit(lane, tick));
+    }
+
+    private void expire(long tick) {
+        while (!permits.isEmpty() && tick - permits.firstEntry().getValue().grantedTick() >= PERMIT_TICKS) {
+            Map.Entry<GroupLiveness, Permit> expired = permits.firstEntry();
+            cancel(expired.getKey());
+            // Permits from before the last reduction say nothing about its effect.
+            if (expired.getValue().grantedTick() >= halvedTick) {
+                halvedTick = tick;
+                window = Math.max(window / 2, Math.ceilDiv(maxPermits, MAX_REDUCTION));
+            }
+        }
+    }
+
+    private Lane lane(Priority priority) {
+        return Objects.requireNonNull(lanes.get(priority));
     }
 }

@@ -1,6 +1,6 @@
 package dev.balsa.raft.liveness;
 
-/** The order in which groups that wait for a permit receive one. */
+/** The order in which groups that wait for a permit receive one. Each priority also has a share of its own. */
 public enum Priority {
     /** The group is not paced, and receives its permit at the next tick. */
     IMMEDIATE,
@@ -10,9 +10,13 @@ public enum Priority {
     CLIENTS,
     /** The group has clients, but another replica is the first successor of its failed leader. */
     STANDBY,
+    /** Like {@link #RETRY}, for a group with clients. */
+    CLIENT_RETRY,
     /** The replica is the preferred leader or the first successor of a failed leader. */
     DESIGNATED,
     NORMAL,
-    /** The replica's previous pre-vote timed out, so the group may have no majority. */
-    RETRY
+    /** The replica's previous campaign or leadership has failed, so the group may have no majority. */
+    RETRY,
+    /** A leader wants to transfer its leadership. It never queues, but asks again. */
+    TRANSFER
 }

@@ -11,11 +11,20 @@ final class WakeNotices {
     /** Paces the wake-ups that a backlog causes at the peer. */
     private static final int MAX_RESENT = 256;
 
+    private static final int MIN_BACKOFF_TICKS = 2;
+    private static final int MAX_BACKOFF_TICKS = 20;
+
     private record Notice(Route route, RaftMessage.Wake wake, boolean blocksRenewal) {}
 
     private final PeerLiveness liveness;
     private final Map<RaftGroupId, Notice> pending = new LinkedHashMap<>();
     private int blocking;
+
+    /** The last notice of the latest repetition, while it is pending. */
+    private @Nullable Notice lastResent;
+
+    private long resentTick;
+    private int backoffTicks;
 
     WakeNotices(PeerLiveness liveness) {
         this.liveness = liveness;
@@ -51,12 +60,25 @@ final class WakeNotices {
     private @Nullable Notice remove(RaftGroupId group) {
         Notice removed = pending.remove(group);
         blocking -= removed != null && removed.blocksRenewal() ? 1 : 0;
+        if (removed != null && removed.equals(lastResent)) {
+            lastResent = null;
+        }
         return removed;
     }
 
+    /**
+     * Repeats the oldest notices, but backs off while the previous repetition is unacknowledged. A peer that is short
+     * of CPU time would otherwise get more of them the further it falls behind.
+     */
     void resend() {
-        if (!pending.isEmpty()) {
-            pending.values().stream().limit(MAX_RESENT).forEach(notice -> liveness.send(notice.route(), notice.wake()));
+        if (pending.isEmpty() || (lastResent != null && liveness.tick() - resentTick < backoffTicks)) {
+            return;
+        }
+        backoffTicks = lastResent == null ? MIN_BACKOFF_TICKS : Math.min(2 * backoffTicks, MAX_BACKOFF_TICKS);
+        resentTick = liveness.tick();
+        for (Notice notice : pending.values().stream().limit(MAX_RESENT).toList()) {
+            liveness.send(notice.route(), notice.wake());
+            lastResent = notice;
         }
     }
 

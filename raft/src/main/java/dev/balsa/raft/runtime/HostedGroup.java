@@ -171,7 +171,7 @@ final class HostedGroup implements RaftGroup {
 
     @Override
     public boolean tryReserveElection() {
-        return liveness.tryAcquireSparePermit();
+        return liveness.tryAcquireTransferPermit();
     }
 
     @Override

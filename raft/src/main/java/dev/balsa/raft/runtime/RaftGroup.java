@@ -79,7 +79,8 @@ public interface RaftGroup {
      * Reserves one of the event loop's paced elections for a {@link #transfer} that can wait. The reservation ends when
      * the successor leads, or after half a second.
      *
-     * @return false while the loop is at its limit or groups wait for an election; ask again later
+     * @return false while transfers have used their share, and the loop is at its limit or groups wait for an
+     *     election; ask again later
      */
     default boolean tryReserveElection() {
         return true;

@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs real hosts on one thread in simulated time. The clock advances by a millisecond when all brokers are idle. */
@@ -116,13 +117,15 @@ final class TestCluster {
     }
 
     void createGroups(int count) {
+        LongStream.rangeClosed(1, count).forEach(id -> createGroup(new RaftGroupId(id), brokers));
+    }
+
+    void createGroup(RaftGroupId group, List<Broker> voters) {
         Configuration configuration = Configuration.ofVoters(
-                brokers.stream().map(broker -> broker.replica).toList());
-        for (Broker broker : brokers) {
-            for (long id = 1; id <= count; id++) {
-                broker.store.create(List.of(new GroupDescriptor(
-                        new RaftGroupId(id), "t", new UUID(7, id), 0, broker.replica, configuration)));
-            }
+                voters.stream().map(broker -> broker.replica).toList());
+        for (Broker broker : voters) {
+            broker.store.create(List.of(
+                    new GroupDescriptor(group, "t", new UUID(7, group.value()), 0, broker.replica, configuration)));
         }
     }
 
