@@ -15,14 +15,14 @@
  * delayed response has the effect of an immediate one and a replica that acts late. Learners need no state, since a
  * leader may replicate to any replica. Not modelled: pre-votes, timeouts and leases, which only prevent elections.
  *
- * check: holds -DLOSSES=2 -DWIPES=0 -DRECOVERIES=0
- * check: holds -DENTRIES=3 -DLOSSES=2 -DWIPES=2 -DRECOVERIES=1
+ * check: holds
+ * check: holds -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1
  * check: fails -DBUG=1  an empty replica takes the place of the broker's former log
  * check: fails -DBUG=2  it does not campaign in a former configuration, but still votes in it
  * check: fails -DBUG=3  it neither campaigns nor votes there, but a stale leader counts its acknowledgements
  * check: fails -DBUG=4 -DWIPES=1  a wiped disk keeps its identity
  * check: fails -DBUG=5  a replica deletes its log before its removal is committed
- * check: fails -DBUG=6 -DENTRIES=3 -DWIPES=2 -DRECOVERIES=1  a recovery continues from any survivor
+ * check: fails -DBUG=6 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery continues from any survivor
  * check: fails -DBUG=7 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery always makes its source the only voter
  * check: fails -DBUG=8 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery overlooks that a removed voter can be elected
  */

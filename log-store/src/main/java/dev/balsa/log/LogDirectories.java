@@ -36,6 +36,7 @@ public final class LogDirectories implements LogStore {
     private final List<JournaledLogStore> stores;
     private final BackgroundScheduler scheduler;
     private final KeptLogs keptLogs;
+    private final RebuildMarks rebuildMarks;
     private final Object placementLock = new Object();
 
     /** @param stores the one with the metadata group first */
@@ -46,6 +47,7 @@ public final class LogDirectories implements LogStore {
                 io,
                 stores.stream().map(LogDirectories::layoutOf).toList(),
                 log -> layoutOf(Objects.requireNonNull(storeOf(log.descriptor().group()), "the log has been dropped")));
+        this.rebuildMarks = new RebuildMarks(io, layoutOf(stores.getFirst()));
         requireDistinct(this.stores);
     }
 
@@ -167,6 +169,10 @@ public final class LogDirectories implements LogStore {
 
     public KeptLogs keptLogs() {
         return keptLogs;
+    }
+
+    public RebuildMarks rebuildMarks() {
+        return rebuildMarks;
     }
 
     /** The scheduler for all background work of this broker. */

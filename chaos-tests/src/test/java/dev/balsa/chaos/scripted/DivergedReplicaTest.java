@@ -72,6 +72,21 @@ class DivergedReplicaTest {
     }
 
     @Test
+    void brokerWhoseMetadataLogHasDivergedDoesNotStartAgain() {
+        cluster.isolate(3);
+        cluster.via(1).alterTopic("t", "retention.ms", "100000000");
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.kill(2);
+        cluster.broker(1).expectHalts();
+        cluster.broker(3).seizeLeadership("__metadata-0");
+
+        cluster.broker(1).exitsAfter(cluster::heal);
+
+        String reason = cluster.broker(1).exitsAfter(cluster.broker(1)::launch);
+        assertTrue(reason.contains("has committed entries that the active controller lacks"), reason);
+    }
+
+    @Test
     void replicaThatTheLeaderCannotCompareIsRebuiltButKeepsItsFiles() throws IOException {
         cluster.advance(Duration.ofSeconds(10));
         cluster.stop(3);

@@ -219,6 +219,32 @@ class HaltedReplicaTest {
         assertTrue(hasLostItsLog, "No crash fell between the deletion of the old log and the creation of the new one");
     }
 
+    /** The replay of the metadata then asks for the replica of a new partition again. */
+    @Test
+    void crashInARebuildAndALostStateDatabaseGiveAnEmptyLogNoVote() {
+        boolean hasLostItsLog = false;
+        for (int operation = 1; operation <= 25 && !hasLostItsLog; operation++) {
+            String topic = "t" + operation;
+            cluster.via(1).createTopic(topic, 1, 3);
+            cluster.eventually(() -> cluster.via(1).produce(topic, 0, "before"));
+            cluster.awaitHealthy();
+            ScriptedBroker broker = cluster.broker(3);
+            broker.crashInRebuild(topic + "-0", operation);
+            broker.deleteState();
+
+            broker.launch();
+            while (!broker.runsReplica(topic + "-0") && cluster.elapsed().toMinutes() < 60) {
+                cluster.advance(Duration.ofMillis(1));
+            }
+
+            RaftStatus status = broker.replica(topic + "-0").status();
+            assertFalse(status.lastIndex() == 0 && status.isVoter(), "after operation " + operation);
+            hasLostItsLog = broker.hasFile("balsa.rebuilding." + broker.replica(topic + "-0").id().value()) && !status.isVoter();
+            cluster.awaitHealthy();
+        }
+        assertTrue(hasLostItsLog, "No crash fell between the deletion of the old log and the creation of the new one");
+    }
+
     @Test
     void haltAfterAFailedFsyncStopsTheBroker() {
         cluster.via(1).createTopic("t", 1, 3, Map.of("segment.bytes", "1MiB", "retention.bytes", "1"));

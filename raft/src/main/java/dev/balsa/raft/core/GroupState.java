@@ -123,7 +123,7 @@ final class GroupState {
         return configurations.current();
     }
 
-    /** False in a configuration that names an earlier log of this replica, which a new log meets while it catches up. */
+    /** False in a configuration that names an earlier log of this replica, as a new log meets during its copy. */
     boolean isVoter() {
         return configuration().isVoter(self, logId);
     }

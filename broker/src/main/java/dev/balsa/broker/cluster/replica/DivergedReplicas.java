@@ -67,6 +67,23 @@ public final class DivergedReplicas {
         return hasDiverged;
     }
 
+    /** Marks the metadata log before the broker stops for its halt. Runs on the event loop, and blocks it. */
+    void onMetadataDiverged(GroupLog log, String cause) {
+        try {
+            files.markDiverged(log, cause);
+        } catch (IOException e) {
+            LOG.error("Cannot mark the diverged metadata log; save this data directory before you restart the broker", e);
+        }
+    }
+
+    /** @throws IOException if the metadata log has diverged, since a broker cannot run without it */
+    void requireIntactMetadata(GroupLog log) throws IOException {
+        if (files.hasDiverged(log)) {
+            throw new IOException("the metadata log in " + files.directory(log) + " has committed entries that the"
+                    + " active controller lacks; keep this data directory, and start the broker with an empty one");
+        }
+    }
+
     /** Records the divergence of a replica that has been stopped. */
     void add(GroupLog log, String cause) {
         LOG.error("The replica in {} has diverged from its leader, and stays stopped: {}", files.directory(log), cause);

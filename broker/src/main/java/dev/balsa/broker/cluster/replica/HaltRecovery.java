@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings halted replicas back: it reopens them, and rebuilds those that keep halting from their peers. A log is
  * discarded only after its Raft group has {@linkplain RebuildPeers#release released} the replica, and one that has
- * {@linkplain DivergedReplicas diverged} is left to the operator. Nothing here is durable. A crash before the log is dropped restarts the replica as it was, and a later one leaves an assigned replica
- * without a log, which is rebuilt in the same way.
+ * {@linkplain DivergedReplicas diverged} is left to the operator. No progress is stored. A crash before the log is
+ * dropped restarts the replica as it was, and a later one leaves an assigned replica without a log, which is rebuilt in
+ * the same way.
  *
  * <p>The public methods are thread-safe. All others run on the worker of {@link ReplicaLifecycle}.
  */
@@ -112,11 +113,15 @@ public final class HaltRecovery {
         peers = others;
     }
 
-    /** Ignores the metadata log, whose halt stops the broker. */
+    /** Does not recover the metadata log, whose halt stops the broker. */
     public void onHalted(Halt halt) {
         halts.incrementAndGet();
         RaftGroupId group = halt.log().descriptor().group();
-        if (!group.equals(RaftGroupId.METADATA) && halt.log() instanceof PartitionLog log) {
+        if (group.equals(RaftGroupId.METADATA)) {
+            if (halt.hasDiverged()) {
+                diverged.onMetadataDiverged(halt.log(), halt.reason());
+            }
+        } else if (halt.log() instanceof PartitionLog log) {
             execute(() -> {
                 if (!owner.isSuperseded(group, log)) {
                     Replica replica = replica(

@@ -40,9 +40,9 @@ import org.slf4j.LoggerFactory;
  * created until the metadata has caught up, and a reassignment never deletes a replica that is still a member of its
  * Raft group. Blocked tasks are retried.
  *
- * <p>Only an initial voter's first log gets the {@linkplain Configuration#INITIAL_LOG_ID initial id}, and with it a vote.
- * Its task is kept until the log is durable, so an assigned replica with neither log nor task has been lost, and
- * {@link HaltRecovery} rebuilds it. Every later log gets a random id, and votes only once a leader has promoted it.
+ * <p>Only the first log of an initial voter gets the {@linkplain Configuration#INITIAL_LOG_ID initial id}, and with it
+ * a vote. Its task is kept until the log is durable, so an assigned replica with neither log nor task has been lost,
+ * and {@link HaltRecovery} rebuilds it. Every later log gets a random id, and votes once a leader has promoted it.
  */
 public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
@@ -114,7 +114,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         for (GroupLog log : dependencies.logs().groups()) {
             RaftGroupId group = log.descriptor().group();
             if (group.equals(RaftGroupId.METADATA)) {
-                continue;
+ halts.diverged().requireIntactMetadata(log);
+ continue;
             }
             localLogs.put(group, log);
             boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
@@ -264,9 +265,17 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             dependencies.state().flush();
             mayHaveStaleState = false;
         }
-        List<GroupDescriptor> descriptors = assignments.stream()
-                .map(one -> descriptor(one, one.partition().isInitialVoter(dependencies.self())))
-                .toList();
+        List<GroupDescriptor> descriptors = new ArrayList<>();
+        for (PartitionAssignment assignment : assignments) {
+            PartitionImage partition = assignment.partition();
+            boolean wasDiscarded = dependencies.logs().rebuildMarks().contains(partition.group());
+            if (wasDiscarded) {
+                // A crash has interrupted a rebuild, perhaps before it deleted the saved state.
+                forget(partition.group());
+                dependencies.state().flush();
+            }
+            descriptors.add(descriptor(assignment, !wasDiscarded && partition.isInitialVoter(dependencies.self())));
+        }
         RaftSettings late = lateElection();
         for (GroupLog log : dependencies.logs().create(descriptors)) {
             RaftGroupId group = log.descriptor().group();
@@ -390,6 +399,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 dependencies.logs().drop(group);
             }
             halts.onDeleted(group);
+            dependencies.logs().rebuildMarks().remove(group);
             forget(group);
             mayHaveStaleState |= image.partition(group) != null;
             dependencies.images().taskDone(group, ReplicaTask.DELETE);
@@ -433,12 +443,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
         @Override
         public void discard(RaftGroupId group) throws IOException {
-            // A crash must not bring back the task that created the replica as a voter.
-            dependencies.state().flush();
+            dependencies.logs().rebuildMarks().add(group);
             dependencies.logs().drop(group);
             localLogs.remove(group);
             forget(group);
-            // Nor must it leave the old state beside the new log.
+            // A crash must not leave the old state beside the new log.
             dependencies.state().flush();
         }
 
@@ -450,6 +459,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     .create(List.of(descriptor(assignment, /* isInitialVoter= */ false)))
                     .getFirst();
             localLogs.put(assignment.partition().group(), log);
+            dependencies.logs().rebuildMarks().remove(assignment.partition().group());
             start(log);
             return log;
         }
