@@ -239,7 +239,9 @@ class HaltedReplicaTest {
 
             RaftStatus status = broker.replica(topic + "-0").status();
             assertFalse(status.lastIndex() == 0 && status.isVoter(), "after operation " + operation);
-            hasLostItsLog = broker.hasFile("balsa.rebuilding." + broker.replica(topic + "-0").id().value()) && !status.isVoter();
+            hasLostItsLog = broker.hasFile("balsa.rebuilding."
+                            + broker.replica(topic + "-0").id().value())
+                    && !status.isVoter();
             cluster.awaitHealthy();
         }
         assertTrue(hasLostItsLog, "No crash fell between the deletion of the old log and the creation of the new one");

@@ -72,7 +72,8 @@ public final class DivergedReplicas {
         try {
             files.markDiverged(log, cause);
         } catch (IOException e) {
-            LOG.error("Cannot mark the diverged metadata log; save this data directory before you restart the broker", e);
+            LOG.error(
+                    "Cannot mark the diverged metadata log; save this data directory before you restart the broker", e);
         }
     }
 

@@ -114,8 +114,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         for (GroupLog log : dependencies.logs().groups()) {
             RaftGroupId group = log.descriptor().group();
             if (group.equals(RaftGroupId.METADATA)) {
- halts.diverged().requireIntactMetadata(log);
- continue;
+                halts.diverged().requireIntactMetadata(log);
+                continue;
             }
             localLogs.put(group, log);
             boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
