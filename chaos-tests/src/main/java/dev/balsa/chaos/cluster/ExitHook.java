@@ -7,12 +7,13 @@ import java.io.IOException;
 public final class ExitHook implements Closeable {
     private final Closeable cleanUp;
     private final Thread thread;
+    private boolean hasBegun;
 
     public ExitHook(String name, Closeable cleanUp) {
         this.cleanUp = cleanUp;
         this.thread = Thread.ofPlatform().name(name).unstarted(() -> {
             try {
-                cleanUp.close();
+                cleanUpOnce();
             } catch (IOException | RuntimeException e) {
                 System.err.println("Cleanup failed; the next run will complete it: " + e.getMessage());
             }
@@ -22,14 +23,26 @@ public final class ExitHook implements Closeable {
 
     @Override
     public void close() throws IOException {
+        // The hook stays until the cleanup is complete, so that a signal does not end the JVM in the middle of it.
         try {
-            if (!Runtime.getRuntime().removeShutdownHook(thread)) {
-                return;
-            }
-        } catch (IllegalStateException e) {
-            // The JVM is shutting down, so the hook cleans up.
-            return;
+            cleanUpOnce();
+        } finally {
+            removeHook();
         }
-        cleanUp.close();
+    }
+
+    private synchronized void cleanUpOnce() throws IOException {
+        if (!hasBegun) {
+            hasBegun = true;
+            cleanUp.close();
+        }
+    }
+
+    private void removeHook() {
+        try {
+            Runtime.getRuntime().removeShutdownHook(thread);
+        } catch (IllegalStateException e) {
+            // The JVM is shutting down, and the hook finds nothing to do.
+        }
     }
 }

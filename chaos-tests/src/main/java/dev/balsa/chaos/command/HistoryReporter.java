@@ -27,21 +27,33 @@ final class HistoryReporter {
     /** Name of the history file in a run's output directory. */
     static final String FILE = "history.jsonl";
 
+    static final String RESULTS = "results.json";
+    static final String PAGE = "report.html";
+
     private HistoryReporter() {}
 
     /** @param directory the output directory, created if missing */
     static CheckResult checkAndReport(Path file, Path directory, Terminal terminal) throws IOException {
+        CheckResult checkResult = check(file, directory, terminal);
+        Path page = directory.resolve(PAGE);
+        terminal.result(
+                Json.object(Json.of("report", page), JsonParser.parseString(ResultsJson.of(checkResult))),
+                page.toString());
+        return checkResult;
+    }
+
+    /** Like {@link #checkAndReport}, for a history that is only a part of the command's result. */
+    static CheckResult check(Path file, Path directory, Terminal terminal) throws IOException {
         long startNs = System.nanoTime();
         History history = HistoryFile.open(file);
         CheckResult checkResult = HistoryChecker.check(history);
         double seconds = (System.nanoTime() - startNs) / 1e9;
         Files.createDirectories(directory);
-        Path page = directory.resolve("report.html");
-        String results = ResultsJson.of(checkResult);
-        Files.writeString(directory.resolve("results.json"), results);
-        Files.writeString(page, ReportPage.of(checkResult, Excerpt.of(history, ReportPage.evidenceLines(checkResult))));
+        Files.writeString(directory.resolve(RESULTS), ResultsJson.of(checkResult));
+        Files.writeString(
+                directory.resolve(PAGE),
+                ReportPage.of(checkResult, Excerpt.of(history, ReportPage.evidenceLines(checkResult))));
         printSummary(checkResult, seconds, terminal);
-        terminal.result(Json.object(Json.of("report", page), JsonParser.parseString(results)), page.toString());
         return checkResult;
     }
 

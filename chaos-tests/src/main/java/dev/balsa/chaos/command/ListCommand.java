@@ -9,8 +9,8 @@ import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -29,9 +29,7 @@ final class ListCommand implements Callable<Integer> {
         List<String> lines = new ArrayList<>();
         List<Listed> scenarios = new ArrayList<>();
         for (Scenario scenario : Scenario.values()) {
-            List<FaultKind> kinds = Stream.concat(
-                            scenario.addedKinds().stream(), scenario.kinds(Nemesis.kinds()).stream())
-                    .toList();
+            Set<FaultKind> kinds = scenario.allKinds(Nemesis.kinds());
             boolean needsRoot = kinds.stream().anyMatch(Nemesis::needsRoot);
             List<String> faults = kinds.stream().map(FaultKind::text).toList();
             scenarios.add(new Listed(scenario.text(), scenario.description(), needsRoot, faults));

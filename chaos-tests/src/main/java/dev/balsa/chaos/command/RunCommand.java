@@ -19,25 +19,32 @@ import dev.balsa.chaos.plan.PlanValidator;
 import dev.balsa.chaos.plan.StorePlan;
 import dev.balsa.chaos.run.AnomalyMonitor;
 import dev.balsa.chaos.run.ChaosRun;
+import dev.balsa.chaos.run.LabRounds;
 import dev.balsa.chaos.run.PlanShrinker;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.run.Scenario;
+import dev.balsa.chaos.run.Soak;
+import dev.balsa.chaos.run.SoakResult;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
+import dev.balsa.cli.local.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -59,6 +66,7 @@ import picocli.CommandLine.Parameters;
             "  balsa chaos run kills --seconds 60",
             "  balsa chaos run everything --seed 29            # the same faults at the same times",
             "  balsa chaos run everything --load idle          # 200 partitions, most of them quiescent",
+            "  balsa chaos run soak --duration 2h --brokers 5  # every fault, in rounds on one cluster",
             "  balsa chaos run --plan chaos-29/plan.txt        # the faults of a file, perhaps with some of them deleted"
         })
 final class RunCommand implements Callable<Integer> {
@@ -69,6 +77,13 @@ final class RunCommand implements Callable<Integer> {
     private static final long SHORT_MS = 60_000;
     /** Operations required per second of the plan for the run to be conclusive. */
     private static final long MIN_OPERATIONS_PER_SECOND = 20;
+
+    private static final int MAX_DURATION_SECONDS = 7 * 86_400;
+    /** The checkers hold one round in memory. */
+    private static final int MAX_ROUND_SECONDS = 600;
+    /** Workloads that leave more than topics and groups behind, or need clocks that no earlier round has moved. */
+    private static final List<LoadKind> ONE_ROUND_LOADS =
+            List.of(LoadKind.TIERING, LoadKind.BACKUPS, LoadKind.QUEUES, LoadKind.MIRROR, LoadKind.COMPACTION);
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -89,8 +104,17 @@ final class RunCommand implements Callable<Integer> {
             paramLabel = "DURATION",
             converter = Units.WholeSeconds.class,
             defaultValue = "60",
-            description = "Duration of the fault phase, 10 to 86400 (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Duration of the fault phase, 10 to 86400, or with --duration of each round's random faults, 10 to 600 (default: ${DEFAULT-VALUE}).")
     private int seconds;
+
+    @Option(
+            names = "--duration",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
+            description =
+                    "Wall-clock time, up to 7d, for which to run and check one round after another on the same cluster. Every kind of fault of the scenario must have an effect.")
+    private @Nullable Integer duration;
 
     @Option(
             names = "--brokers",
@@ -161,6 +185,9 @@ final class RunCommand implements Callable<Integer> {
                         "another --load, or no --secure");
             }
         }
+        if (duration != null) {
+            return soak(duration);
+        }
         Plan plan = plan(load.kinds());
         if (PlanGenerator.kindsOf(plan).contains(FaultKind.STORE_OUTAGE)
                 && load.kinds().stream().noneMatch(LoadKind::usesObjectStore)) {
@@ -169,9 +196,86 @@ final class RunCommand implements Callable<Integer> {
                     "the plan has a store-outage, but no workload uses the object store",
                     "a --load with tiering or backups");
         }
-        Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();
+        Path directory = prepare(plan.seed(), PlanGenerator.kindsOf(plan));
+        Path planCopy = directory.resolve("plan.txt");
+        Files.write(planCopy, PlanText.lines(plan));
+        Path history = directory.resolve(HistoryReporter.FILE);
+        RunOptions options = options(plan, directory.resolve("cluster"), replay(planCopy));
+        CheckResult checkResult;
+        boolean isInterrupted;
+        try (Signals signals = Signals.handle(terminal::line)) {
+            new ChaosRun(options, signals.interruption(), line -> terminal.line("seed " + plan.seed() + ": " + line))
+                    .run(history);
+            checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
+            isInterrupted = signals.interruption().isRequested();
+        }
+        if (checkResult.outcome() != CheckResult.Outcome.PASSED) {
+            terminal.line("the brokers' logs: " + options.lab().home().resolve("broker-*/server.log"));
+        }
+        terminal.line("reproduce: " + options.replay());
+        Set<Anomaly> anomalies = HistoryReporter.found(checkResult);
+        if (!anomalies.isEmpty() && tries > 0 && !isInterrupted) {
+            shrink(plan, anomalies, directory);
+        }
+        return HistoryReporter.exitCode(checkResult);
+    }
+
+    /** Runs rounds on one cluster until the time is over. */
+    private int soak(int durationSeconds) throws IOException, InterruptedException {
+        requireInRange("--duration", durationSeconds, 1, MAX_DURATION_SECONDS);
+        requireInRange("--seconds with --duration", seconds, 10, MAX_ROUND_SECONDS);
+        requireInRange("--brokers with --duration", brokers, 3, 9);
+        if (planFile != null || !Collections.disjoint(load.kinds(), ONE_ROUND_LOADS)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--duration works neither with --plan nor with the workloads "
+                            + ONE_ROUND_LOADS.stream().map(LoadKind::text).collect(Collectors.joining(", ")),
+                    "a scenario with other workloads, or only --seconds");
+        }
+        Scenario chosen = scenario();
+        long chosenSeed = seed();
+        Set<FaultKind> kinds = chosen.allKinds(Nemesis.kinds());
+        Path directory = prepare(chosenSeed, kinds);
+        // However long the run is, its faults restart every broker within minutes.
+        LabSettings lab = lab(directory.resolve("cluster"), kinds).shortLived().forRun(load.kinds(), chosenSeed);
+        SoakReporter reporter = new SoakReporter(directory, chosenSeed, terminal);
+        Consumer<String> progress = line -> terminal.line("seed " + chosenSeed + ", " + line);
+        SoakResult result;
+        try (Signals signals = Signals.handle(terminal::line);
+                LabRounds rounds = new LabRounds(
+                        lab,
+                        directory,
+                        (plan, file) -> options(plan, lab, replay(file)),
+                        (history, round) -> HistoryReporter.check(history, round, terminal),
+                        signals.interruption(),
+                        progress)) {
+            Soak soak = new Soak(
+                    chosen,
+                    chosenSeed,
+                    planOptions(chosen),
+                    durationSeconds * 1_000L,
+                    signals.interruption(),
+                    () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+            result = soak.run(rounds, reporter);
+        }
+        reporter.print(result);
+        if (result.outcome() == CheckResult.Outcome.PASSED) {
+            return ExitCode.OK;
+        }
+        terminal.line("the brokers' logs: " + lab.home().resolve("broker-*/server.log"));
+        if (!result.rounds().isEmpty()) {
+            Path last = LabRounds.directory(directory, result.rounds().size());
+            terminal.line("the last round's report: " + last.resolve(HistoryReporter.PAGE));
+            terminal.line("repeat that round on a new cluster: " + replay(last.resolve("plan.txt")));
+        }
+        return ExitCode.FAILED;
+    }
+
+    /** Returns the output directory, once it is known that this machine can inject the faults. */
+    private Path prepare(long planSeed, Set<FaultKind> kinds) throws IOException {
+        Path directory = (output != null ? output : Path.of("chaos-" + planSeed)).toAbsolutePath();
         Files.createDirectories(directory);
-        List<String> privileged = privilegedFaults(plan);
+        List<String> privileged = privilegedFaults(kinds);
         String missing = privileged.isEmpty() ? "" : LabCapability.missing(directory.resolve("probe"));
         if (!missing.isEmpty()) {
             throw new CommandFailure(
@@ -179,28 +283,18 @@ final class RunCommand implements Callable<Integer> {
                     "cannot inject " + String.join(", ", privileged) + " on this machine. Missing: " + missing,
                     "balsa chaos run kills, which needs no privileges, or run as root on Linux");
         }
-        Path planCopy = directory.resolve("plan.txt");
-        Files.write(planCopy, PlanText.lines(plan));
-        Path history = directory.resolve(HistoryReporter.FILE);
-        RunOptions options = options(plan, directory.resolve("cluster"), replay(planCopy));
-        new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)).run(history);
-        CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
-        if (checkResult.outcome() != CheckResult.Outcome.PASSED) {
-            terminal.line("the brokers' logs: " + options.lab().home().resolve("broker-*/server.log"));
+        // If this run is killed, the verdict of an earlier one must not pass for its own.
+        for (String verdict : List.of(HistoryReporter.RESULTS, HistoryReporter.PAGE, SoakReporter.SUMMARY)) {
+            Files.deleteIfExists(directory.resolve(verdict));
         }
-        terminal.line("reproduce: " + options.replay());
-        Set<Anomaly> anomalies = HistoryReporter.found(checkResult);
-        if (!anomalies.isEmpty() && tries > 0) {
-            shrink(plan, anomalies, directory);
+        for (int round = 1; Files.exists(LabRounds.directory(directory, round)); round++) {
+            Directories.delete(LabRounds.directory(directory, round));
         }
-        return HistoryReporter.exitCode(checkResult);
+        return directory;
     }
 
-    private static List<String> privilegedFaults(Plan plan) {
-        return PlanGenerator.kindsOf(plan).stream()
-                .filter(Nemesis::needsRoot)
-                .map(FaultKind::text)
-                .toList();
+    private static List<String> privilegedFaults(Set<FaultKind> kinds) {
+        return kinds.stream().filter(Nemesis::needsRoot).map(FaultKind::text).toList();
     }
 
     private String replay(Path planFile) {
@@ -208,15 +302,21 @@ final class RunCommand implements Callable<Integer> {
                 + load.text() + (secure ? " --secure" : "");
     }
 
+    private LabSettings lab(Path home, Set<FaultKind> kinds) {
+        LabSettings lab = LabSettings.of(
+                home, brokers, privilegedFaults(kinds).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
+        return secure ? lab.secure() : lab;
+    }
+
     private RunOptions options(Plan plan, Path home, String replay) {
-        LabSettings lab =
-                LabSettings.of(home, brokers, privilegedFaults(plan).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
-        if (secure) {
-            lab = lab.secure();
-        }
+        LabSettings lab = lab(home, PlanGenerator.kindsOf(plan));
+        return options(plan, plan.durationMs() <= SHORT_MS ? lab.shortLived() : lab, replay);
+    }
+
+    private RunOptions options(Plan plan, LabSettings lab, String replay) {
         return new RunOptions(
                 scenario,
-                plan.durationMs() <= SHORT_MS ? lab.shortLived() : lab,
+                lab,
                 plan,
                 load.kinds(),
                 replay,
@@ -263,28 +363,44 @@ final class RunCommand implements Callable<Integer> {
     }
 
     private Plan plan(Set<LoadKind> kinds) throws IOException {
-        List<String> partitions = IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> RunOptions.TOPIC + "-" + number)
-                .toList();
-        List<String> groups = LoadKind.groups(kinds, RunOptions.GROUP);
-        List<String> transactionalIds = LoadKind.transactionalIds(kinds, RunOptions.GROUP);
-        PlanValidator validator = new PlanValidator(brokers, partitions, groups, transactionalIds);
+        PlanValidator validator = validator();
         Path file = planFile;
         if (file != null) {
             return read(file, validator);
         }
+        Scenario chosen = scenario();
+        Plan plan = validator.retainValid(chosen.plan(seed(), planOptions(chosen)));
+        return kinds.stream().anyMatch(LoadKind::usesObjectStore) ? StorePlan.addOutages(plan) : plan;
+    }
+
+    private PlanValidator validator() {
+        return new PlanValidator(
+                brokers,
+                IntStream.range(0, PARTITIONS)
+                        .mapToObj(number -> RunOptions.TOPIC + "-" + number)
+                        .toList(),
+                LoadKind.groups(load.kinds(), RunOptions.GROUP),
+                LoadKind.transactionalIds(load.kinds(), RunOptions.GROUP));
+    }
+
+    private PlanOptions planOptions(Scenario chosen) {
+        PlanValidator targets = validator();
+        return PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), targets.partitions(), targets.groups())
+                .withTransactionalIds(targets.transactionalIds());
+    }
+
+    private Scenario scenario() {
         Scenario chosen = Scenario.ofText(scenario)
                 .orElseThrow(() ->
                         new CommandFailure(ExitCode.USAGE, "there is no scenario " + scenario, "balsa chaos list"));
-        if (chosen == Scenario.OPERATOR) {
-            requireInRange("--brokers of the scenario operator", brokers, 3, 9);
+        if (chosen == Scenario.OPERATOR || chosen == Scenario.SOAK) {
+            requireInRange("--brokers of the scenario " + chosen.text(), brokers, 3, 9);
         }
-        long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
-        Plan plan = validator.retainValid(chosen.plan(
-                chosenSeed,
-                PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)
-                        .withTransactionalIds(transactionalIds)));
-        return kinds.stream().anyMatch(LoadKind::usesObjectStore) ? StorePlan.addOutages(plan) : plan;
+        return chosen;
+    }
+
+    private long seed() {
+        return seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
     }
 
     private static Plan read(Path file, PlanValidator validator) throws IOException {

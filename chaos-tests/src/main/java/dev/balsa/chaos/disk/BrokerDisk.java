@@ -91,7 +91,7 @@ public final class BrokerDisk implements AutoCloseable {
             return;
         }
         isFilled = true;
-        long freeBytes = Files.getFileStore(root).getUsableSpace();
+        long freeBytes = freeBytes();
         if (freeBytes > 0) {
             Shell.run("fallocate", "-l", Long.toString(freeBytes), fillerFile().toString());
         }
@@ -114,6 +114,10 @@ public final class BrokerDisk implements AutoCloseable {
 
     /** Deletes all files. The broker must have exited. */
     public synchronized void wipe() throws IOException {
+        if (!hasPower) {
+            // A power cut overlaps with the wipe, and has shut the file system down.
+            restorePower();
+        }
         Shell.run("find", root.toString(), "-mindepth", "1", "-not", "-name", "lost+found", "-delete");
     }
 
@@ -122,6 +126,18 @@ public final class BrokerDisk implements AutoCloseable {
         if (hasPower) {
             Shell.run("rm", "-rf", data().resolve(subdirectory).toString());
         }
+    }
+
+    /** Shrinks the image of a volume to the files that it holds, if the machine's file system supports that. */
+    public synchronized void trim() throws IOException {
+        if (volume != null) {
+            volume.trim();
+        }
+    }
+
+    /** Returns the bytes that the broker can still write. */
+    public synchronized long freeBytes() throws IOException {
+        return Files.getFileStore(root).getUsableSpace();
     }
 
     private Path fillerFile() {

@@ -21,7 +21,8 @@ public final class FaultPage {
     private static final int CLOCK_PERCENT = 4;
     private static final int TRUE_NS = 5;
     private static final int SHOWN_NS = 6;
-    private static final int WORDS = 7;
+    private static final int AFFECTED_CALLS = 7;
+    private static final int WORDS = 8;
 
     private final Path file;
     private final MappedByteBuffer words;
@@ -86,6 +87,11 @@ public final class FaultPage {
     /** Restores the real wall clock. */
     public void resetClock() {
         put(CLOCK_PERCENT, 0);
+    }
+
+    /** Returns how many reads, writes, fsyncs and readings of the clock all faults have changed so far. */
+    public long affectedCalls() {
+        return words.getLong(AFFECTED_CALLS * Long.BYTES);
     }
 
     private void put(int word, long value) {

@@ -76,6 +76,13 @@ public final class LoopVolume implements AutoCloseable {
         }
     }
 
+    /** Returns the blocks of deleted files to the machine, so that the image and its copies stay small. */
+    void trim() throws IOException {
+        // A block is free only once its deletion is in the journal.
+        Shell.run("sync", "--file-system", mountPoint.toString());
+        Shell.run("fstrim", "--quiet-unsupported", mountPoint.toString());
+    }
+
     /** Replaces this image with another and remounts. All processes using the volume must have exited. */
     void replaceBy(Path otherImage) throws IOException {
         unmount();

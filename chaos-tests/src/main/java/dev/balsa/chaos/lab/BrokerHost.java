@@ -8,9 +8,11 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.local.BrokerLog;
 import dev.balsa.cli.local.BrokerProcess;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,6 +36,9 @@ public final class BrokerHost implements AutoCloseable {
 
     private static final String STARTED = "Node - started in ";
     private static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
+
+    /** Ctrl-C goes to the harness's whole process group, but an interrupted run still needs its brokers. */
+    private static final List<String> IGNORING_CTRL_C = List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh");
 
     /** Notified of every process exit, on a separate thread. */
     public interface ExitListener {
@@ -71,6 +76,9 @@ public final class BrokerHost implements AutoCloseable {
     private final ExitListener exits;
     private volatile @Nullable Run run;
     private boolean isClosed;
+    /** The number of active faults that may make any process exit. */
+    private int fatalFaults;
+
     private volatile boolean isCorrupted;
     private volatile boolean isMisconfigured;
     private final AtomicInteger disruptions = new AtomicInteger();
@@ -82,7 +90,7 @@ public final class BrokerHost implements AutoCloseable {
         private final BrokerLog log;
         private final long deadlineNanos = System.nanoTime() + LabCluster.START_TIMEOUT.toNanos();
         private final CompletableFuture<Void> exitReported;
-        private volatile boolean isExitExpected;
+        private volatile boolean isExitExpected = fatalFaults > 0;
         private volatile boolean isRestartRequested;
         private volatile boolean isPaused;
         private volatile boolean hasStarted;
@@ -191,6 +199,26 @@ public final class BrokerHost implements AutoCloseable {
         return launched.log();
     }
 
+    /**
+     * Copies the log, and removes its start. The process is paused for a moment, so that no line is lost.
+     *
+     * @param removedBytes the length of the part to remove
+     */
+    public synchronized void rotateLog(Path copy, long removedBytes) throws IOException {
+        Run current = run;
+        if (current != null && !current.hasStarted()) {
+            throw new IOException("broker " + id + " has not started, so its log is still needed");
+        }
+        Files.copy(log(), copy, StandardCopyOption.REPLACE_EXISTING);
+        pause();
+        try (InputStream in = Files.newInputStream(log())) {
+            in.skipNBytes(removedBytes);
+            Files.write(log(), in.readAllBytes());
+        } finally {
+            resume();
+        }
+    }
+
     /** Deletes all files on the disk. */
     public synchronized void wipe() throws IOException {
         disk.wipe();
@@ -261,7 +289,11 @@ public final class BrokerHost implements AutoCloseable {
         if (current != null && current.process.isAlive()) {
             return;
         }
-        List<String> command = new ArrayList<>(limits == null ? List.of() : limits.launcher());
+        List<String> command = new ArrayList<>(limits == null ? IGNORING_CTRL_C : limits.launcher());
+        if (limits != null) {
+            // Also keeps SIGTERM away. A session has its own share of the CPU, but here the cgroup decides that.
+            command.add("setsid");
+        }
         command.addAll(launcher);
         command.addAll(settings.java(id));
         command.add(MAIN);
@@ -350,12 +382,22 @@ public final class BrokerHost implements AutoCloseable {
     }
 
     /** Allows the process to exit on its own, for example after an injected disk failure. */
-    public synchronized void expectExit() {
+    synchronized void expectExit() {
         Run current = run;
         if (current != null) {
             current.isExitExpected = true;
             current.isRestartRequested = false;
         }
+    }
+
+    /** Like {@link #expectExit}, but also for each process that another fault starts before {@link #endFatalFault}. */
+    public synchronized void beginFatalFault() {
+        fatalFaults++;
+        expectExit();
+    }
+
+    public synchronized void endFatalFault() {
+        fatalFaults--;
     }
 
     public synchronized boolean isRunning() {

@@ -111,13 +111,19 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /** Returns the number of 100 ms periods in which the cgroup was throttled. */
-    long throttledPeriods() throws IOException {
+    public long throttledPeriods() throws IOException {
         for (String line : Files.readAllLines(cpu.resolve("cpu.stat"))) {
             if (line.startsWith("nr_throttled ")) {
                 return Long.parseLong(line.substring(line.indexOf(' ') + 1).strip());
             }
         }
         return 0;
+    }
+
+    /** Returns the memory that counts toward the limit, which includes cached files. */
+    public long usedBytes() throws IOException {
+        String file = version == Version.ONE ? "memory.usage_in_bytes" : "memory.current";
+        return Long.parseLong(Files.readString(memory.resolve(file)).strip());
     }
 
     private void kill() throws IOException {

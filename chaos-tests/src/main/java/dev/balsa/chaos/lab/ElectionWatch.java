@@ -67,6 +67,11 @@ public final class ElectionWatch implements AutoCloseable {
         }
     }
 
+    /** Returns the length of the part of a broker's log that has been searched. */
+    public synchronized long searchedBytes(int broker) {
+        return readPositions.getOrDefault(broker, 0L);
+    }
+
     private void poll(Source source) throws IOException {
         if (!Files.exists(source.log())) {
             return;
@@ -118,6 +123,7 @@ public final class ElectionWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        poller.shutdownNow();
+        // Waits for a poll in progress, which must not write to a closed history.
+        poller.close();
     }
 }

@@ -12,6 +12,7 @@ import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.common.net.Endpoint;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -24,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -50,6 +52,7 @@ public final class LabCluster implements AutoCloseable {
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
 
     private final ExitHook cleanUp;
+    private final AtomicInteger healthWaiters = new AtomicInteger();
     private int storeOutages;
     private LabSecurity security = LabSecurity.NONE;
 
@@ -276,9 +279,21 @@ public final class LabCluster implements AutoCloseable {
      * @throws IOException on a timeout, with the last observed state, or as {@link #checkBrokers} does
      */
     public void awaitHealth(Duration timeout) throws IOException {
-        try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
+        try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS);
+                var _ = beginHealthWait()) {
             ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()), this::checkBrokers);
         }
+    }
+
+    /** Makes {@link #isHealthAwaited} true until the result is closed. */
+    public Closeable beginHealthWait() {
+        healthWaiters.incrementAndGet();
+        return healthWaiters::decrementAndGet;
+    }
+
+    /** Whether a thread waits for the cluster to become healthy. */
+    public boolean isHealthAwaited() {
+        return healthWaiters.get() > 0;
     }
 
     /** See {@link ClusterHealth#findings(BalsaAdmin)}. */

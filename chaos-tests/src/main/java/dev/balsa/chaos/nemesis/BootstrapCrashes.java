@@ -19,7 +19,7 @@ public final class BootstrapCrashes {
     private BootstrapCrashes() {}
 
     /** Returns when the plan's last bootstrap crash is over; the cluster may not be ready yet. */
-    public static void start(LabCluster cluster, Plan plan, HistoryWriter history)
+    public static void start(LabCluster cluster, Plan plan, HistoryWriter history, FaultEffects effects)
             throws IOException, InterruptedException {
         cluster.start();
         for (PlannedFault planned : plan.duringBootstrap()) {
@@ -32,7 +32,9 @@ public final class BootstrapCrashes {
             }
             PlanTime.elapse(STEP_MS * planned.fault().get(Parameter.STEP));
             history.event(planned.event(FaultPhase.BEGIN, List.of(broker)));
+            FaultEffects.Watch watch = effects.watch(planned, List.of(broker));
             host.kill();
+            watch.end();
             host.start();
             history.event(planned.event(FaultPhase.HEAL, List.of(broker)));
         }

@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -53,8 +54,19 @@ final class HealthMonitor implements AutoCloseable {
      * @throws IOException on a timeout, with the remaining problems, or if a broker has failed
      */
     void awaitHealthy(boolean clearsQuarantine) throws IOException, InterruptedException {
+        awaitHealthy(clearsQuarantine, () -> false);
+    }
+
+    /** Also returns once {@code isCancelled} holds. */
+    void awaitHealthy(boolean clearsQuarantine, BooleanSupplier isCancelled) throws IOException, InterruptedException {
+        try (var _ = cluster.beginHealthWait()) {
+            poll(clearsQuarantine, isCancelled);
+        }
+    }
+
+    private void poll(boolean clearsQuarantine, BooleanSupplier isCancelled) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WAIT_TIMEOUT_MS);
-        for (List<Problem> problems = check(); !problems.isEmpty(); problems = check()) {
+        for (List<Problem> problems = check(); !problems.isEmpty() && !isCancelled.getAsBoolean(); problems = check()) {
             cluster.checkBrokers();
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw new IOException("The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: "

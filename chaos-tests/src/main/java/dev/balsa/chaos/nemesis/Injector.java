@@ -168,10 +168,11 @@ final class Injector implements Injection {
     /** Injects a fault that may make the brokers exit. */
     private Undo allowingExit(List<BrokerHost> hosts, HostAction action, Repair repair)
             throws IOException, InterruptedException {
-        hosts.forEach(BrokerHost::expectExit);
+        hosts.forEach(BrokerHost::beginFatalFault);
         Undo healing = forEach(hosts, action, repair);
         return () -> {
             healing.undo();
+            hosts.forEach(BrokerHost::endFatalFault);
             for (BrokerHost host : hosts) {
                 downtime.onRestartNeeded(host);
             }

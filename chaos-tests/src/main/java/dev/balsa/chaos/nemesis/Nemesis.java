@@ -12,6 +12,7 @@ import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.RunNames;
 import dev.balsa.chaos.plan.Target;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -29,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,19 +55,34 @@ public final class Nemesis implements AutoCloseable {
     private final Injection injection;
     private final HistoryWriter history;
     private final Load load;
+    private final @Nullable FaultEffects effects;
+    private final BooleanSupplier isInterrupted;
     private final @Nullable LabOperator operator;
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("nemesis-", 0).factory());
 
-    /** Injects faults into a lab cluster, and records its health verdicts next to the actual state of {@code topic}. */
-    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, Load load) {
+    /**
+     * Injects faults into a lab cluster, and records its health verdicts next to the actual state of the main topic.
+     *
+     * @param isInterrupted once it holds, no fault begins, and the active ones are healed without delay
+     */
+    public Nemesis(
+            LabCluster cluster,
+            HistoryWriter history,
+            long seed,
+            RunNames names,
+            Load load,
+            FaultEffects effects,
+            BooleanSupplier isInterrupted) {
         Downtime downtime = new Downtime();
-
-        this.targets = new Targets(cluster.hosts().stream().map(BrokerHost::id).toList(), cluster::admin);
+        this.targets =
+                new Targets(cluster.hosts().stream().map(BrokerHost::id).toList(), cluster::admin, names::ofPlanned);
+        this.effects = effects;
+        this.isInterrupted = isInterrupted;
         this.injection = new Injector(cluster, downtime, seed);
         this.history = history;
         this.load = load;
-        this.operator = new LabOperator(cluster, downtime, new HealthMonitor(cluster, history, topic));
+        this.operator = new LabOperator(cluster, downtime, new HealthMonitor(cluster, history, names.topic()));
     }
 
     /**
@@ -76,7 +93,9 @@ public final class Nemesis implements AutoCloseable {
      */
     public Nemesis(
             List<Integer> brokers, Supplier<BalsaAdmin> admins, Injection injection, HistoryWriter history, Load load) {
-        this.targets = new Targets(brokers, admins);
+        this.targets = new Targets(brokers, admins, UnaryOperator.identity());
+        this.effects = null;
+        this.isInterrupted = () -> false;
         this.injection = injection;
         this.history = history;
         this.load = load;
@@ -123,24 +142,29 @@ public final class Nemesis implements AutoCloseable {
                 progress);
         List<Future<Boolean>> running = new ArrayList<>();
         BooleanSupplier isAborted = () -> shouldStop.getAsBoolean() || failed(running);
+        BooleanSupplier isEnding = () -> isInterrupted.getAsBoolean() || isAborted.getAsBoolean();
         boolean hasCorruptedDisk = false;
         for (PlannedFault planned : plan.underLoad()) {
             FaultKind kind = planned.fault().kind();
-            await(() -> pacer.isDue(planned), isAborted);
-            if (isAborted.getAsBoolean()) {
+            await(() -> pacer.isDue(planned), isEnding);
+            if (isEnding.getAsBoolean()) {
                 break;
             }
             // Other faults can delay a repair beyond the plan's allowance, and no quorum survives two lost disks.
             if (kind.awaitsHealth() || (kind.corruptsDisk() && hasCorruptedDisk)) {
                 progress.accept("fault " + planned.id() + " (" + kind.text() + ") waits until the cluster is healthy");
-                operator().health().awaitHealthy(false);
+                operator().health().awaitHealthy(false, isInterrupted);
+                if (isInterrupted.getAsBoolean()) {
+                    break;
+                }
             }
             hasCorruptedDisk |= kind.corruptsDisk();
             Future<Boolean> fault = executor.submit(() -> runFault(planned));
             running.add(fault);
             pacer.onBegun(planned, fault::isDone);
         }
-        await(() -> pacer.isOver(plan.durationMs()), isAborted);
+        await(() -> pacer.isOver(plan.durationMs()), isEnding);
+        await(() -> running.stream().allMatch(Future::isDone), isAborted);
         if (pacer.stoppedMs() >= 1_000) {
             progress.accept("the plan waited for " + pacer.stoppedMs() / 1_000 + " s in total");
         }
@@ -180,6 +204,7 @@ public final class Nemesis implements AutoCloseable {
         if (planned.target() instanceof Target.Client(int pick)) {
             record(planned, FaultPhase.BEGIN, List.of());
             load.crash(pick);
+            watch(planned, List.of()).end();
             record(planned, FaultPhase.HEAL, List.of());
             return true;
         }
@@ -195,24 +220,33 @@ public final class Nemesis implements AutoCloseable {
             if (fault.kind().rollsBack()) {
                 load.beginRollback();
             }
+            FaultEffects.Watch watch = watch(planned, script.affectedBrokers());
             operator().execute(script);
+            watch.end();
             record(planned, FaultPhase.HEAL, script.affectedBrokers());
             if (fault.kind().rollsBack()) {
                 load.endRollback();
             }
             return true;
         }
+        FaultEffects.Watch watch = watch(planned, ids);
         record(planned, FaultPhase.BEGIN, ids);
         if (fault.kind() == FaultKind.FLOOD) {
-            load.flood(fault.get(Parameter.RECORDS_PER_SECOND), planned.durationMs());
+            load.flood(fault.get(Parameter.RECORDS_PER_SECOND), planned.durationMs(), isInterrupted);
+            watch.end();
         } else {
             long startNanos = System.nanoTime();
             Undo healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
-            PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
+            PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()), isInterrupted);
+            watch.end();
             healing.undo();
         }
         record(planned, FaultPhase.HEAL, ids);
         return true;
+    }
+
+    private FaultEffects.Watch watch(PlannedFault planned, List<Integer> brokers) throws IOException {
+        return effects == null ? () -> {} : effects.watch(planned, brokers);
     }
 
     private @Nullable List<Integer> brokers(PlannedFault planned) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Resolves a fault target to broker ids through the admin API. Falls back to the last known result, so that faults
@@ -27,13 +28,16 @@ final class Targets {
     private final List<Integer> brokers;
     private final Supplier<BalsaAdmin> admins;
 
+    private final UnaryOperator<String> names;
     private final Map<Target.Role, Integer> lastKnown = new ConcurrentHashMap<>();
 
     /**
      * @param brokers all broker ids
      * @param admins creates admin clients with short timeouts
+     * @param names maps a partition, group or transactional id of the plan to that of the cluster
      */
-    Targets(List<Integer> brokers, Supplier<BalsaAdmin> admins) {
+    Targets(List<Integer> brokers, Supplier<BalsaAdmin> admins, UnaryOperator<String> names) {
+        this.names = names;
         this.brokers = List.copyOf(brokers);
         this.admins = admins;
     }
@@ -65,15 +69,15 @@ final class Targets {
     }
 
     /** Returns less than 1 if no broker has the role. */
-    private static int lookUp(BalsaAdmin admin, Target.Role role) {
+    private int lookUp(BalsaAdmin admin, Target.Role role) {
         return switch (role) {
             case Target.Leader(String partition) -> describe(admin, partition).leader();
             case Target.Follower(String partition, int pick) -> follower(describe(admin, partition), pick);
             case Target.ControllerLeader() -> admin.describeCluster().controller();
             case Target.Coordinator(String group) ->
-                admin.groups().describe(group, false).coordinator();
+                admin.groups().describe(names.apply(group), false).coordinator();
             case Target.TransactionCoordinator(String id) ->
-                admin.transactions().describe(id).coordinator();
+                admin.transactions().describe(names.apply(id)).coordinator();
         };
     }
 
@@ -85,7 +89,8 @@ final class Targets {
         return followers.isEmpty() ? -1 : followers.get(pick % followers.size());
     }
 
-    private static PartitionDescription describe(BalsaAdmin admin, String partition) {
+    private PartitionDescription describe(BalsaAdmin admin, String planned) {
+        String partition = names.apply(planned);
         int dash = partition.lastIndexOf('-');
         return admin.describeTopic(partition.substring(0, dash))
                 .partitions()

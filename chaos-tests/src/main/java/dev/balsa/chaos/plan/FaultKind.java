@@ -175,6 +175,16 @@ public enum FaultKind {
         return scope == Scope.ONE_DISK || this == WIPE_WITH_WRONG_VOTERS || isExclusive();
     }
 
+    /** Whether it changes bytes of a file, which the broker may not notice until it reads them. */
+    boolean corruptsSilently() {
+        return this == BIT_FLIP || this == TRUNCATE;
+    }
+
+    /** Whether it discards the disks of two brokers, so that one replica may have the only copy of a partition. */
+    boolean leavesSoleCopy() {
+        return this == WIPE_TWO_DISKS || rollsBack();
+    }
+
     /** Whether no other fault may be active at the same time. */
     public boolean isExclusive() {
         return scope == Scope.EXCLUSIVE

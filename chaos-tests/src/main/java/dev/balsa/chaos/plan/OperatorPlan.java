@@ -41,4 +41,20 @@ public final class OperatorPlan {
         }
         return plan.with(faults);
     }
+
+    /**
+     * Removes the silent corruptions that precede a fault which leaves a single copy of a partition. Together they
+     * could hit all three copies of a record, which no cluster survives.
+     */
+    public static Plan keepSoleCopiesIntact(Plan plan) {
+        long lastMs = plan.faults().stream()
+                .filter(planned -> planned.fault().kind().leavesSoleCopy())
+                .mapToLong(PlannedFault::atMs)
+                .max()
+                .orElse(-1);
+        return plan.with(plan.faults().stream()
+                .filter(planned ->
+                        planned.atMs() > lastMs || !planned.fault().kind().corruptsSilently())
+                .toList());
+    }
 }

@@ -135,6 +135,7 @@ public final class PlanGenerator {
             case CLOCK_DRIFT -> Fault.of(kind, random.nextBoolean() ? 200 : 50);
             case MEMORY_LIMIT -> Fault.of(kind, between(512, 1_024));
             case CPU_LIMIT -> Fault.of(kind, between(10, 50));
+            case FLOOD -> Fault.of(kind, between(10_000, 50_000));
             default -> Fault.of(kind);
         };
     }

@@ -22,7 +22,7 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
     /** The time that a healed cluster has to become healthy. */
     public static final Duration HEAL_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final long READ_TIMEOUT_MS = 60_000;
+    static final long READ_TIMEOUT_MS = 60_000;
     /** Duration of traffic after healing, to detect partitions that do not recover. */
     private static final long RECOVERY_TRAFFIC_MS = 5_000;
     /** The most that a run is extended for a workload with too few operations, as on a slow machine. */
@@ -67,8 +67,9 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
      * Runs the final read. If the cluster does not recover, the history ends with the cause, for the checker to report.
      *
      * @param beforeEnd adds the last events, whether or not the read succeeded
+     * @return whether every step succeeded
      */
-    public void finish(StepGuard guard, Step awaitHealth, Step beforeEnd) throws IOException, InterruptedException {
+    public boolean finish(StepGuard guard, Step awaitHealth, Step beforeEnd) throws IOException, InterruptedException {
         boolean hasResumed = guard.attempt(() -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
         boolean isRead = guard.attempt(() -> {
             awaitHealth.run();
@@ -83,6 +84,7 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
         if (hasResumed && isRead) {
             begin(Phase.END, "done");
         }
+        return hasResumed && isRead;
     }
 
     private void begin(Phase phase, String message) {

@@ -3,6 +3,7 @@ package dev.balsa.chaos.run;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabSettings;
 import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.RunNames;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.client.TopicPartition;
 import java.util.List;
@@ -29,19 +30,17 @@ public record RunOptions(
         long quietMs,
         HistoryHeader.MinimumActivity minimumActivity) {
     /** The topic, whose partitions are {@code chaos-0} and so on. */
-    public static final String TOPIC = "chaos";
+    public static final String TOPIC = RunNames.PLANNED.topic();
 
-    public static final String GROUP = "chaos-group";
+    public static final String GROUP = RunNames.PLANNED.group();
 
     /** The idle workload then writes to each partition every ten seconds. */
     public static final int IDLE_PARTITIONS = 200;
 
-    static final String IDLE_TOPIC = "chaos-idle";
-
-    /** Returns the partitions that the idle workload gets if other workloads keep those of {@link #TOPIC} busy. */
-    List<TopicPartition> idlePartitions() {
+    /** Returns the partitions that the idle workload gets if other workloads keep those of the main topic busy. */
+    List<TopicPartition> idlePartitions(RunNames names) {
         return IntStream.range(0, loads.contains(LoadKind.IDLE) && loads.size() > 1 ? IDLE_PARTITIONS : 0)
-                .mapToObj(number -> new TopicPartition(IDLE_TOPIC, number))
+                .mapToObj(number -> new TopicPartition(names.topic() + "-idle", number))
                 .toList();
     }
 }

@@ -26,9 +26,12 @@ public enum Scenario {
     DISKS("full, slow, failing, corrupted, truncated, wiped or rolled-back disks"),
     SHORTAGE("limited memory, CPU, bandwidth and disk speed"),
     OVERLOAD("floods of writes while CPU or bandwidth is short, with kills and pauses"),
-    CLOCKS("wall clock jumps and drift, with killed and isolated brokers");
+    CLOCKS("wall clock jumps and drift, with killed and isolated brokers"),
+    SOAK("the faults of everything and of operator together, for runs with --duration");
 
     private static final long MS_PER_OPERATOR_FAULT = 10_000;
+    /** Most operator faults stop the other faults until a disk has been refilled. */
+    private static final long SOAK_MS_PER_OPERATOR_FAULT = 60_000;
 
     private final String description;
 
@@ -53,14 +56,21 @@ public enum Scenario {
     }
 
     /** Returns the faults that {@link #plan} adds to the random mix of {@link #kinds}. */
-    public List<FaultKind> addedKinds() {
+    private List<FaultKind> addedKinds() {
         return switch (this) {
-            case OPERATOR ->
+            case OPERATOR, SOAK ->
                 Stream.concat(OperatorScript.KINDS.stream(), Stream.of(FaultKind.BOOTSTRAP_CRASH))
                         .toList();
             case OVERLOAD -> List.of(FaultKind.FLOOD, FaultKind.CPU_LIMIT, FaultKind.BANDWIDTH);
             default -> List.of();
         };
+    }
+
+    /** Returns all kinds that its plans can have. */
+    public Set<FaultKind> allKinds(Set<FaultKind> possible) {
+        Set<FaultKind> kinds = kinds(possible);
+        kinds.addAll(addedKinds());
+        return kinds;
     }
 
     /** Generates this scenario's plan for a seed. */
@@ -69,6 +79,9 @@ public enum Scenario {
             case FAILOVER -> PlanGenerator.generateWithAllKinds(seed, options);
             case OPERATOR ->
                 OperatorPlan.generate(seed, options, (int) Math.ceilDiv(options.durationMs(), MS_PER_OPERATOR_FAULT));
+            case SOAK ->
+                OperatorPlan.keepSoleCopiesIntact(OperatorPlan.generate(
+                        seed, options, (int) Math.ceilDiv(options.durationMs(), SOAK_MS_PER_OPERATOR_FAULT)));
             case OVERLOAD -> OverloadPlan.PROCESSES.addTo(PlanGenerator.generate(seed, options), options);
             default -> PlanGenerator.generate(seed, options);
         };
@@ -76,7 +89,7 @@ public enum Scenario {
 
     private Set<FaultKind> wanted() {
         return switch (this) {
-            case EVERYTHING -> EnumSet.allOf(FaultKind.class);
+            case EVERYTHING, SOAK -> EnumSet.allOf(FaultKind.class);
             case KILLS ->
                 EnumSet.of(
                         FaultKind.KILL,

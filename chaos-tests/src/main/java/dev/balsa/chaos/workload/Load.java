@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ public final class Load implements AutoCloseable {
     private final BulkLoad bulk;
     private final RealMirrors mirrors;
     private volatile boolean hasClockJumps;
+    private volatile BooleanSupplier isMembershipSuspended = () -> false;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
 
@@ -117,7 +119,13 @@ public final class Load implements AutoCloseable {
 
     private void addRaw(RawWorkload workload, LoadKind kind, Role role, int perSecond) {
         for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
-            add(kind, role, perSecond, number -> new RealProcess<>(number, bootstrap, factory));
+            add(kind, role, perSecond, number -> {
+                RealProcess<RawClient> process = new RealProcess<>(number, bootstrap, factory);
+                if (process.client() instanceof MembershipChurn churn) {
+                    churn.suspendWhile(isMembershipSuspended);
+                }
+                return process;
+            });
         }
     }
 
@@ -278,6 +286,11 @@ public final class Load implements AutoCloseable {
         }
     }
 
+    /** See {@link MembershipChurn#suspendWhile}. Call before {@link #start}. */
+    public void suspendMembershipWhile(BooleanSupplier condition) {
+        isMembershipSuspended = condition;
+    }
+
     /** Starts all clients. The cluster must be healthy. */
     public void start() throws IOException {
         if (kinds.contains(LoadKind.QUEUES)) {
@@ -327,12 +340,12 @@ public final class Load implements AutoCloseable {
     }
 
     /** Blocks while a {@link Flooder} writes to its topic, which must exist. Notes the outcome in the history. */
-    public void flood(int recordsPerSecond, long durationMs) {
+    public void flood(int recordsPerSecond, long durationMs, BooleanSupplier isCancelled) {
         WorkloadContext topic = context.withTopic(context.topic() + Flooder.TOPIC_SUFFIX, FLOOD_PARTITIONS);
         try (RealProcess<Flooder> process =
                 newProcess(host -> new Flooder(host, topic, recordsPerSecond, FLOOD_RECORD_BYTES))) {
             long endMs = process.nowMs() + durationMs;
-            while (process.nowMs() < endMs) {
+            while (process.nowMs() < endMs && !isCancelled.getAsBoolean()) {
                 process.act();
             }
             Flooder flooder = process.client();

@@ -28,6 +28,8 @@ struct faults {
   int64_t clock_percent;
   int64_t true_ns;
   int64_t shown_ns;
+  /* The number of calls that a fault has changed. Only the broker writes it. */
+  int64_t affected_calls;
 };
 
 static volatile struct faults *page;
@@ -40,11 +42,15 @@ __attribute__((constructor)) static void begin(void) {
   real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
   root = getenv("BALSA_FAULT_ROOT");
   const char *file = getenv("BALSA_FAULT_PAGE");
-  int fd = file && root ? open(file, O_RDONLY) : -1;
+  int fd = file && root ? open(file, O_RDWR) : -1;
   if (fd < 0) return;
-  void *mapped = mmap(NULL, sizeof none, PROT_READ, MAP_SHARED, fd, 0);
+  void *mapped = mmap(NULL, sizeof none, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
   close(fd);
   if (mapped != MAP_FAILED) page = mapped;
+}
+
+static void count_affected_call(void) {
+  __atomic_fetch_add(&page->affected_calls, 1, __ATOMIC_RELAXED);
 }
 
 static int is_below_root(int fd) {
@@ -63,6 +69,7 @@ static int should_sync(int fd, int *result) {
   int64_t delay_us = page->sync_delay_us;
   if (!delay_us && !page->sync_fails && !page->sync_lies) return 1;
   if (!is_below_root(fd)) return 1;
+  count_affected_call();
   if (delay_us > 0) {
     struct timespec pause = {delay_us / 1000000, (delay_us % 1000000) * 1000};
     nanosleep(&pause, NULL);
@@ -78,6 +85,7 @@ static int should_sync(int fd, int *result) {
 
 static int io_fails(int fd) {
   if (!page->io_fails || !is_below_root(fd)) return 0;
+  count_affected_call();
   errno = EIO;
   return 1;
 }
@@ -112,6 +120,7 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   int result = real_clock_gettime(clock, time);
   int64_t percent = page->clock_percent;
   if (result == 0 && clock == CLOCK_REALTIME && percent) {
+    count_affected_call();
     int64_t now_ns = (int64_t)time->tv_sec * 1000000000 + time->tv_nsec;
     int64_t shown_ns = page->shown_ns + (now_ns - page->true_ns) / 100 * percent;
     time->tv_sec = shown_ns / 1000000000;

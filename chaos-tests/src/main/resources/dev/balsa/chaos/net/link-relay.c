@@ -18,6 +18,7 @@
 #include <linux/if_tun.h>
 #include <net/if.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -208,6 +209,9 @@ int main(int arguments, char **names) {
     fprintf(stderr, "link-relay WIRE TAP\n");
     return 2;
   }
+  /* An interrupted harness still needs the relay, and ends it by closing its input. */
+  signal(SIGINT, SIG_IGN);
+  signal(SIGTERM, SIG_IGN);
   seed = now_ns() | 1;
   int wire = open_wire(names[1]);
   int tap = open_tap(names[2]);

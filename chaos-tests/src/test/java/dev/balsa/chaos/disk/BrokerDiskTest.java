@@ -61,6 +61,20 @@ class BrokerDiskTest {
         }
     }
 
+    @Test
+    void wipeOverlapsWithAPowerCut() throws Exception {
+        try (BrokerDisk disk = BrokerDisk.volume(HOME, 32L << 20)) {
+            Files.createDirectories(disk.data());
+            disk.restorePower();
+            disk.cutPower();
+
+            disk.wipe();
+            disk.restorePower();
+
+            assertFalse(Files.exists(disk.data()));
+        }
+    }
+
     /** A container that starts during a run inherits the mount, and keeps the shut-down file system alive. */
     @Test
     void powerIsRestoredWhileAnotherMountNamespaceHoldsTheVolume() throws Exception {

@@ -44,8 +44,10 @@ class FaultyLibcTest {
     void fsyncFailsOnlyUnderRootDuringFault() throws Exception {
         assertEquals(0, sync(root));
         page.failSyncs(true);
-        assertNotEquals(0, sync(root));
         assertEquals(0, sync(directory));
+        assertEquals(0, page.affectedCalls());
+        assertNotEquals(0, sync(root));
+        assertNotEquals(0, page.affectedCalls());
         page.failSyncs(false);
         assertEquals(0, sync(root));
     }

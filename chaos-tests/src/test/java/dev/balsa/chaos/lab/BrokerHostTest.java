@@ -95,6 +95,22 @@ class BrokerHostTest {
     }
 
     @Test
+    void processThatStartsDuringAFatalFaultMayExitButALaterOneMayNot() throws IOException {
+        host.beginFatalFault();
+        host.kill();
+        expected.clear();
+        host.start();
+        triggerExit();
+        assertEquals(List.of(true), expected);
+
+        host.endFatalFault();
+        expected.clear();
+        host.start();
+        triggerExit();
+        assertEquals(List.of(false), expected);
+    }
+
+    @Test
     void unexpectedExitIsReportedWithoutRestart() throws IOException {
         host.start();
         triggerExit();
