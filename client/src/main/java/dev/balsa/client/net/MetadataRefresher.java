@@ -6,6 +6,7 @@ import dev.balsa.common.net.Backoff;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.TopicMetadata;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ public final class MetadataRefresher {
     private final Map<String, Long> failedAtMs = new HashMap<>();
     private final Set<String> inFlight = new LinkedHashSet<>();
     private boolean createTopics;
+    private Predicate<String> isWanted = topic -> true;
     private long requestedAtMs;
     private boolean updateRequested;
     private long notBeforeMs;
@@ -98,6 +101,11 @@ public final class MetadataRefresher {
     /** Lets brokers with {@code auto.create.topics.enable} create the requested topics. For producers. */
     public void allowTopicCreation() {
         createTopics = true;
+    }
+
+    /** Ignores what a response says about other topics, such as those evicted while its request was in flight. */
+    public void cacheOnly(Predicate<String> wantedTopics) {
+        isWanted = wantedTopics;
     }
 
     /** Requests a refresh. Requests sent before {@code nowMs} do not satisfy it. */
@@ -249,7 +257,7 @@ public final class MetadataRefresher {
         rejection = null;
         failedSinceResponse.clear();
         failedAtMs.remove(endpoint);
-        Set<TopicPartition> changed = cache.update(response);
+        Set<TopicPartition> changed = cache.update(withoutUnwantedTopics(response));
         calls.network().onDiscovered(cache.endpoints());
         consecutiveAttempts = changed.isEmpty() ? consecutiveAttempts + 1 : 0;
         if (lacksLeader(response)) {
@@ -264,6 +272,13 @@ public final class MetadataRefresher {
             updateRequested = false;
         }
         onChange.accept(changed);
+    }
+
+    private GetMetadataResponse withoutUnwantedTopics(GetMetadataResponse response) {
+        List<TopicMetadata> wanted = response.getTopicsList().stream()
+                .filter(topic -> isWanted.test(topic.getName()))
+                .toList();
+        return response.toBuilder().clearTopics().addAllTopics(wanted).build();
     }
 
     private static boolean lacksLeader(GetMetadataResponse response) {

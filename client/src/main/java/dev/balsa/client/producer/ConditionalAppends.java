@@ -242,7 +242,7 @@ final class ConditionalAppends {
                 }
                 return outcome;
             } finally {
-                sender.stopAwaitingTopic(partition.topic(), true);
+                sender.stopAwaitingTopic(partition.topic());
             }
         }
 
@@ -276,7 +276,7 @@ final class ConditionalAppends {
                 // After a close, the next attempt fails.
                 boolean unused = closed.await(delayMs, TimeUnit.MILLISECONDS);
             } finally {
-                sender.stopAwaitingTopic(partition.topic(), true);
+                sender.stopAwaitingTopic(partition.topic());
             }
         }
     }

@@ -58,8 +58,11 @@ final class Sender implements SenderContext.Coordination {
     private final Set<PartitionSender> active = new LinkedHashSet<>();
     private final Set<PartitionSender> leaderless = new LinkedHashSet<>();
     private final Set<PartitionSender> awaitingProducerId = new LinkedHashSet<>();
-    /** Topics included in metadata requests, with the time each was added. */
-    private final Map<String, Long> topics = new ConcurrentHashMap<>();
+    /**
+     * Topics included in metadata requests, with the time each was added. The cache must hold no others, because
+     * nothing would refresh or evict them.
+     */
+    private final Map<String, Long> topics = new HashMap<>();
 
     private final Map<String, Integer> awaitedTopics = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable BrokerFailure> fatalError = new AtomicReference<>();
@@ -102,6 +105,7 @@ final class Sender implements SenderContext.Coordination {
                 random,
                 this::onMetadata);
         refresher.allowTopicCreation();
+        refresher.cacheOnly(topics::containsKey);
         this.identities = new ProducerIdentities(calls, refresher, backoff, this::onIdentity);
         Optional<PayloadCompressor> compressor = Compressors.of(settings.compression(), settings.levels());
         this.context = new SenderContext(
@@ -223,6 +227,7 @@ final class Sender implements SenderContext.Coordination {
             // another producer's id, and the broker would discard batches as duplicates.
             identities.get(null);
         }
+        dropMissingTopics();
         List.copyOf(active).forEach(PartitionSender::followTopicId);
         for (TopicPartition partition : changed) {
             LOG.debug("leader of {}: {}", partition, context.metadata().leader(partition));
@@ -237,6 +242,14 @@ final class Sender implements SenderContext.Coordination {
         if (!awaitedTopics.isEmpty()) {
             refresher.requestUpdate(nowMs);
         }
+    }
+
+    /** Stops requesting the topics that a response has lacked, unless a thread waits for them. */
+    private void dropMissingTopics() {
+        topics.entrySet()
+                .removeIf(topic -> topic.getValue() <= refresher.refreshedAtMs()
+                        && context.metadata().partitionCount(topic.getKey()) == 0
+                        && !awaitedTopics.containsKey(topic.getKey()));
     }
 
     /** Binds the producer to the first cluster that responds. Returns false, and fails the producer, if it differs. */
@@ -267,17 +280,17 @@ final class Sender implements SenderContext.Coordination {
 
     /** Requests this topic's metadata until {@link #stopAwaitingTopic}. Thread-safe. */
     void awaitTopic(String topic) {
-        topics.put(topic, clock.nowMs());
         awaitedTopics.merge(topic, 1, Integer::sum);
-        inbox.execute(() -> refresher.requestUpdate(clock.nowMs()));
+        inbox.execute(() -> {
+            long nowMs = clock.nowMs();
+            topics.put(topic, nowMs);
+            refresher.requestUpdate(nowMs);
+        });
     }
 
-    /** Removes one waiter. An unknown topic is dropped with its last waiter. Thread-safe. */
-    void stopAwaitingTopic(String topic, boolean known) {
-        boolean last = awaitedTopics.computeIfPresent(topic, (key, count) -> count > 1 ? count - 1 : null) == null;
-        if (last && !known) {
-            topics.remove(topic);
-        }
+    /** Removes one waiter. The lookup continues until a broker responds, for the next send. Thread-safe. */
+    void stopAwaitingTopic(String topic) {
+        awaitedTopics.computeIfPresent(topic, (key, count) -> count > 1 ? count - 1 : null);
     }
 
     /** Creates a refresher that shares the cache but delivers to another inbox, for use while a callback runs. */

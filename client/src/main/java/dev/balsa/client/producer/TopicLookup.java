@@ -75,7 +75,7 @@ final class TopicLookup {
             }
             rejected = metadata.creationError(topic);
         } finally {
-            sender.stopAwaitingTopic(topic, metadata.partitionCount(topic) > 0);
+            sender.stopAwaitingTopic(topic);
             metrics.recordMetadataWait(System.nanoTime() - startNanos);
         }
         int count = metadata.partitionCount(topic);

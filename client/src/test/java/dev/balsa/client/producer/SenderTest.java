@@ -87,6 +87,71 @@ class SenderTest {
         }
     }
 
+    /** Nothing would refresh or evict the topic again. */
+    @Test
+    void lateResponseDoesNotRestoreAnEvictedTopic() {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
+                ClientNetwork network = cluster.network()) {
+            cluster.createTopic("other", 1);
+            Sender sender = sender(cluster, network, "none");
+            sender.awaitTopic(TOPIC);
+            runUntil(sender, () -> metadata.partitionCount(TOPIC) > 0);
+            sender.stopAwaitingTopic(TOPIC);
+
+            // The broker cannot respond while this thread holds the lock.
+            synchronized (cluster) {
+                timeMs += 1_000;
+                sender.awaitTopic("other");
+                sender.runOnce();
+                timeMs += HOUR_MS;
+                sender.runOnce();
+                assertEquals(0, metadata.partitionCount(TOPIC));
+            }
+            runUntil(sender, () -> metadata.partitionCount("other") > 0);
+            assertEquals(0, metadata.partitionCount(TOPIC));
+        }
+    }
+
+    /** A {@code send} gives up after {@code max.block.ms}, either before or after the sender has sent the request. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void topicOfAnAbandonedLookupIsFetchedAndRefreshed(boolean wasRequested) {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
+                ClientNetwork network = cluster.network()) {
+            Sender sender = sender(cluster, network, "none");
+            sender.awaitTopic(TOPIC);
+            if (wasRequested) {
+                sender.runOnce();
+            }
+            sender.stopAwaitingTopic(TOPIC);
+            runUntil(sender, () -> metadata.partitionCount(TOPIC) == 1);
+
+            cluster.createTopic(TOPIC, 2);
+            timeMs += HOUR_MS;
+            DeliveryFuture delivery = append(0);
+            accumulator.beginFlush();
+            runUntil(sender, () -> delivery.isDone() && metadata.partitionCount(TOPIC) == 2);
+        }
+    }
+
+    /** Further requests could create the topic long after its {@code send} has failed. */
+    @Test
+    void missingTopicIsNotRequestedAgainWithoutAWaiter() {
+        try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
+                ClientNetwork network = cluster.network()) {
+            Sender sender = sender(cluster, network, "none");
+            sender.awaitTopic("missing");
+            sender.stopAwaitingTopic("missing");
+            runUntil(sender, () -> metadata.changes() > 0);
+
+            cluster.createTopic("missing", 1);
+            timeMs += 1_000;
+            sender.awaitTopic(TOPIC);
+            runUntil(sender, () -> metadata.partitionCount(TOPIC) > 0);
+            assertEquals(0, metadata.partitionCount("missing"));
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void retriesAreBoundedUntilTheOverloadEndsOrTheLeaderChanges(boolean failsOver) throws Exception {
