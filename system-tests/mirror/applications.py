@@ -78,7 +78,7 @@ def check_totals(copy, payments, *programs):
 
 def on_balsa(copy, payments, savepoint):
     streams = start_streams(cluster.kafka, "state")
-    # The sink needs a new uid on any other cluster: see findings/flink-savepoint-commits-again.sh.
+    # The sink needs a new uid on any other cluster: see docs/guides/migrate-from-kafka.md.
     flink = start_flink(cluster.kafka, "new-sink", f"execution.state-recovery.path={savepoint}", "execution.state-recovery.ignore-unclaimed-state=true")
     with repeating(payments.pay):
         await_progress(copy, copy, GROUPS, streams, flink)

@@ -310,7 +310,7 @@ class SparseLogTest {
         return timestamps(records);
     }
 
-    /** Reads one batch at a time, and takes its position only from records and markers, as kafkajs does. */
+    /** Reads one batch at a time, and takes its position only from records and markers. */
     private Map<Long, Long> fetchWithKafka() {
         int leader = topic.leader();
         UUID id = topic.replica(leader).topicId();

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargestKafkaRequests {
     private static final int MAX_ARRAY_LENGTH = 20_000;
+    /** Enough to reveal a response that grows with each repetition. */
     private static final int MAX_REPETITIONS = 500;
     /** Below the broker's limit of 400,000 for the decoder's reads, of which a field takes up to two. */
     private static final int MAX_FIELDS = 130_000;
@@ -96,9 +97,8 @@ final class LargestKafkaRequests {
         return struct;
     }
 
-    /** More equal names run into the limit on the time to decode a request, which one API shows for all. */
     private int maxLength() {
-        return shape == Shape.REPEATED && key != ApiKeys.ALTER_CONFIGS ? MAX_REPETITIONS : MAX_ARRAY_LENGTH;
+        return shape == Shape.REPEATED ? MAX_REPETITIONS : MAX_ARRAY_LENGTH;
     }
 
     /** Remembers the result, since it is needed for millions of fields. */

@@ -40,7 +40,7 @@ final class SyntheticBatches {
             return List.of(passedBatch(fromOffset - 1, lastOffset));
         }
         List<ByteBuffer> batches = new ArrayList<>(records.batches());
-        // A marker is preferable: kafkajs does not pass an empty batch, and librdkafka does not commit past one.
+        // Prefer the marker, or some clients stall.
         batches.add(hidesMarkers ? abortMarker(lastOffset) : emptyBatch(lastOffset));
         return batches;
     }

@@ -3,6 +3,7 @@ package dev.balsa.kafka.protocol;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
@@ -24,6 +25,7 @@ public final class BoundedReader implements Readable {
 
     private final ByteBufferAccessor input;
     private final @Nullable IntConsumer skippedRecords;
+    private final LongSupplier cpuClock;
     private int maxArrayLength = MAX_ARRAY_LENGTH;
     private int fields;
     private long startCpuNanos;
@@ -34,7 +36,13 @@ public final class BoundedReader implements Readable {
 
     /** @param skippedRecords if not null, records are read as empty, and this receives their declared size */
     public BoundedReader(ByteBuffer buffer, @Nullable IntConsumer skippedRecords) {
+        this(buffer, skippedRecords, () -> ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime());
+    }
+
+    /** @param cpuClock returns the CPU time of the calling thread in nanoseconds */
+    BoundedReader(ByteBuffer buffer, @Nullable IntConsumer skippedRecords, LongSupplier cpuClock) {
         this.skippedRecords = skippedRecords;
+        this.cpuClock = cpuClock;
         this.input = new ByteBufferAccessor(buffer);
     }
 
@@ -58,17 +66,13 @@ public final class BoundedReader implements Readable {
         return input;
     }
 
-    /**
-     * The decoders keep some lists in hash tables, where equal keys take far more than linear time on the network
-     * thread. The reader cannot tell which fields are keys, so it limits the time instead.
-     */
+    /** Requests are decoded on a network thread, which other connections share. */
     private void checkCpuTime() {
-        long cpuNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+        long cpuNanos = cpuClock.getAsLong();
         if (fields == FIELDS_PER_CPU_CHECK) {
             startCpuNanos = cpuNanos;
         } else if (cpuNanos - startCpuNanos > BASE_CPU_NANOS + CPU_NANOS_PER_FIELD * fields) {
-            throw new InvalidRequestException(
-                    "the request takes too long to decode; name each topic, partition or resource once");
+            throw new InvalidRequestException("the request takes too long to decode; split it into smaller requests");
         }
     }
 
@@ -139,6 +143,6 @@ public final class BoundedReader implements Readable {
 
     @Override
     public Readable slice() {
-        return new BoundedReader(input.buffer().slice());
+        return new BoundedReader(input.buffer().slice(), null, cpuClock);
     }
 }
