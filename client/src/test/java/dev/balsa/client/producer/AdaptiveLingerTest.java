@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that one lagging partition does not shrink the batches of the others. */
+@Tag("full") // Batch sizes depend on how fast the records are sent.
 class AdaptiveLingerTest {
     private static final int PARTITIONS = 20;
     private static final int RECORDS = 20_000;
 
     @Test
-    @Tag("full") // Batch sizes depend on how fast the records are sent.
     void batchesGrowWhileAnotherPartitionFillsTheMemory() throws Exception {
         Map<String, Object> options = Map.of(
                 ProducerConfig.BUFFER_MEMORY_CONFIG, 200_000,

@@ -146,18 +146,27 @@ class PartitionerTest {
     /** The partition becomes available again when its stuck records reach the delivery timeout. */
     @Test
     void partitionsAreUsedAgainOnceTheirOldRecordsHaveExpired() throws Exception {
+        TestClock clock = new TestClock();
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
                         Map.of(
-                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG, 20,
-                                ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1,
-                                ProducerConfig.BATCH_SIZE_CONFIG, 1,
-                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 200,
-                                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 200))) {
+                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG,
+                                ProducerFixture.SKIPPED_MS / 2,
+                                ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
+                                1,
+                                ProducerConfig.BATCH_SIZE_CONFIG,
+                                1,
+                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+                                ProducerFixture.SKIPPED_MS,
+                                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
+                                ProducerFixture.SKIPPED_MS),
+                        clock)) {
             cluster.plan((broker, partition, batch) ->
                     partition.partition() == 0 ? new WriteFault.Reject(Reason.REASON_THROTTLED) : WriteFault.none());
             var rejected = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "rejected"));
+            Awaitility.await().until(() -> cluster.produceRequests() > 0);
+            clock.skip(ProducerFixture.SKIPPED_MS);
             Awaitility.await().until(rejected::isDone);
             Awaitility.await().until(() -> {
                 var sent = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, "any"));

@@ -1,5 +1,6 @@
 package dev.balsa.client.producer;
 
+import static dev.balsa.client.producer.ProducerFixture.HOUR_MS;
 import static dev.balsa.client.producer.ProducerFixture.P0;
 import static dev.balsa.client.producer.ProducerFixture.SKIPPED_MS;
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
@@ -14,6 +15,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
+import dev.balsa.client.net.ClientClock;
 import dev.balsa.proto.v1.Reason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -71,7 +73,7 @@ class ProducerOrderTest {
         options.put(ProducerConfig.BATCH_SIZE_CONFIG, 120);
         options.put(ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1 + (int) (seed % 5));
         options.put(ProducerConfig.COMPRESSION_TYPE_CONFIG, seed % 2 == 0 ? "none" : "gzip");
-        run(seed, options, false, "key");
+        run(seed, options, ClientClock.SYSTEM, false, "key");
     }
 
     /** Batches are large enough to be pooled, and the total is several times {@code buffer.memory}. */
@@ -80,27 +82,33 @@ class ProducerOrderTest {
     void writesOnceInOrderWithPooledArrays(long seed) throws Exception {
         Map<String, Object> options =
                 Map.of(ProducerConfig.BATCH_SIZE_CONFIG, 12_000, ProducerConfig.BUFFER_MEMORY_CONFIG, 200_000);
-        run(seed, options, false, "key".repeat(200));
+        run(seed, options, ClientClock.SYSTEM, false, "key".repeat(200));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13})
     void rejectionsPreserveOrderWithoutIdempotence(long seed) throws Exception {
+        // The producer gives up on a former leader that is silent for a second, and may then write a record twice.
+        TestClock clock = new TestClock();
+        clock.setSlow(true);
         run(
                 seed,
                 Map.of(
                         ProducerConfig.BATCH_SIZE_CONFIG, 120,
+                        ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 0,
                         ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG, false,
                         ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 8),
+                clock,
                 true,
                 "key");
     }
 
-    private static void run(long seed, Map<String, Object> options, boolean definiteOnly, String key) throws Exception {
+    private static void run(long seed, Map<String, Object> options, ClientClock clock, boolean definiteOnly, String key)
+            throws Exception {
         int partitions = 4;
         int records = 600;
         try (FakeCluster cluster = ProducerFixture.cluster(3, partitions);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             cluster.plan(faults(seed, cluster, 120, definiteOnly));
             Map<Integer, List<Long>> acknowledged = new HashMap<>();
             List<Future<RecordMetadata>> futures = new ArrayList<>();
@@ -314,12 +322,13 @@ class ProducerOrderTest {
     void splitsOversizedBatch() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
-                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, 50))) {
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, HOUR_MS))) {
             cluster.maxBatchBytes(300);
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 futures.add(producer.send(new ProducerRecord<>(TOPIC, 0, null, Integer.toString(i))));
             }
+            producer.flush();
             for (int i = 0; i < futures.size(); i++) {
                 assertEquals(i, ProducerFixture.get(futures.get(i)).offset());
             }

@@ -1,10 +1,12 @@
 package dev.balsa.arch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.arch.SourceTree.Source;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,16 @@ class DeterministicTestsTest {
     private static final Pattern REAL_CLUSTER = Pattern.compile(CODE
             + "\\b(LocalBrokers|ProcessCluster|SingleBroker|KafkaTestCluster|RecoveryFixture|AuthorizedCluster"
             + "|SharedCluster|LabCluster|S3Server)\\b");
-    private static final Pattern TIME_LIMIT = Pattern.compile(CODE + "\\bassertTimeout");
+    private static final Pattern TIME_LIMIT = Pattern.compile(CODE
+            + "(\\bassertTimeout|(@Timeout|atMost\\(Duration\\.ofSeconds)\\([1-5]?\\d\\)|atMost\\(Duration\\.ofMillis"
+            + "|\\.(get|await|poll)\\(([1-9]|[1-5]\\d), (TimeUnit\\.)?SECONDS"
+            + "|\\.(get|await|poll)\\([1-9][\\d_]*, (TimeUnit\\.)?MILLISECONDS)");
+    /** An option after whose time a client acts by itself, set to less than a minute. */
+    private static final Pattern SHORT_PERIOD = Pattern.compile(CODE
+            + "\\b(?i:(linger|delivery.timeout|max.poll.interval|metadata.max.idle)(.ms)?)(_CONFIG, |\", \"?|=)"
+            + "([1-9]\\d{0,2}|([1-9]|[1-5]\\d)_?\\d{3})(?![\\d_]| \\*)");
+
+    private static final Pattern RUNNING_CLIENT = Pattern.compile(CODE + "\\bFakeCluster\\b");
     private static final Pattern RANDOM_SEED = Pattern.compile(CODE
             + "(new [\\w.]*\\b(Splittable)?Random\\(\\)|ThreadLocalRandom|Math\\.random|RandomGenerator\\.getDefault"
             + "|((?i:seed)\\w*( =|\",|\\()|Random\\().*(nanoTime\\(|currentTimeMillis\\(|Instant\\.now\\())");
@@ -53,6 +64,16 @@ class DeterministicTestsTest {
     }
 
     @Test
+    void untaggedTestsGiveClientsNoShortPeriod() {
+        List<Source> clientTests = JAVA.stream()
+                .filter(source -> !source.find(RUNNING_CLIENT).isEmpty())
+                .map(DeterministicTestsTest::withValuesBesideOptions)
+                .toList();
+        assertFalse(untagged(clientTests).isEmpty());
+        assertEquals(List.of(), inUntagged(clientTests, SHORT_PERIOD), "set a long one, and skip it with a TestClock");
+    }
+
+    @Test
     void untaggedTestsHaveFixedSeeds() {
         assertEquals(List.of(), inUntagged(JAVA, RANDOM_SEED), "use Long.getLong(\"seed\", 1)");
     }
@@ -67,6 +88,11 @@ class DeterministicTestsTest {
     void rulesRejectSamplesUnlessTheClassIsTagged() {
         assertRejected(REAL_CLUSTER, "try (var brokers = new LocalBrokers(3)) {");
         assertRejected(TIME_LIMIT, "assertTimeoutPreemptively(LIMIT, this::run);");
+        assertRejected(TIME_LIMIT, "await().atMost(Duration.ofSeconds(30)).until(done);");
+        assertRejected(TIME_LIMIT, "future.get(5, TimeUnit.SECONDS);");
+        assertRejected(TIME_LIMIT, "latch.await(500, MILLISECONDS);");
+        assertRejected(SHORT_PERIOD, "Map.of(ProducerConfig.LINGER_MS_CONFIG, 50)");
+        assertRejected(SHORT_PERIOD, "Map.of(\"delivery.timeout.ms\", 30_000)");
         assertRejected(RANDOM_SEED, "Random random = new Random();");
         assertRejected(RANDOM_SEED, "var random = new SplittableRandom(System.currentTimeMillis());");
         assertRejected(RANDOM_SEED, "long first = Long.getLong(\"seed\", System.nanoTime());");
@@ -81,6 +107,17 @@ class DeterministicTestsTest {
         for (String selection : List.of("-Dgroups=long", "<excludedGroups>system,long</excludedGroups>")) {
             assertTrue(OTHER_SELECTION.matcher(selection).find(), selection);
         }
+    }
+
+    /** The formatter may move the value of an option to the next line. */
+    private static Source withValuesBesideOptions(Source source) {
+        List<String> lines = new ArrayList<>(source.lines());
+        for (int i = 0; i + 1 < lines.size(); i++) {
+            if (lines.get(i).endsWith("_CONFIG,") || lines.get(i).endsWith(".ms\",")) {
+                lines.set(i, lines.get(i) + " " + lines.get(i + 1).strip());
+            }
+        }
+        return new Source(source.path(), lines);
     }
 
     private static void assertRejected(Pattern rule, String line) {
