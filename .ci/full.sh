@@ -15,7 +15,7 @@ declare -A test_packages=(
 )
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
-  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} differential examples conformance tutorials security http storage-format monitoring browser
+  memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds differential examples conformance tutorials security http storage-format monitoring browser
   client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
 
 run_part() {
@@ -67,6 +67,11 @@ part_models() {
 # The gate runs the first 40 seeds.
 part_cluster-seeds() {
   ./balsa simulate --cluster --from $((seed + 40 + 250 * ($1 - 1))) --seeds 250
+}
+
+# The gate runs the first 100 seeds.
+part_fast-seeds() {
+  ./balsa simulate --cluster --fast --from $((seed + 100)) --seeds 4000
 }
 
 part_differential() {

@@ -89,13 +89,16 @@ public final class BrokerSettings {
     private final SecuritySettings security;
     private final Map<Integer, Endpoint> controllerAddresses;
     private final Duration offsetRetention;
+    private final int maxAppendBytes;
 
     private BrokerSettings(
             BrokerConfig config,
             Map<Integer, Endpoint> controllerAddresses,
             List<ListenerConfig> listeners,
             SecuritySettings security,
-            Duration offsetRetention) {
+            Duration offsetRetention,
+            int maxAppendBytes) {
+        this.maxAppendBytes = maxAppendBytes;
         this.offsetRetention = offsetRetention;
         this.listeners = listeners;
         this.security = security;
@@ -132,12 +135,18 @@ public final class BrokerSettings {
                 addresses,
                 listeners,
                 security,
-                Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
+                Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)),
+                RaftSettings.DEFAULT.maxAppendBytes());
     }
 
     /** Replaces {@code offsets.retention.minutes}, whose minimum is longer than a run of the simulator. */
     public BrokerSettings withOffsetRetention(Duration retention) {
-        return new BrokerSettings(config, controllerAddresses, listeners, security, retention);
+        return new BrokerSettings(config, controllerAddresses, listeners, security, retention, maxAppendBytes);
+    }
+
+    /** Replaces the size of an AppendEntries request, so that copying the simulator's short logs takes many. */
+    public BrokerSettings withMaxAppendBytes(int bytes) {
+        return new BrokerSettings(config, controllerAddresses, listeners, security, offsetRetention, bytes);
     }
 
     private static Map<Integer, Endpoint> addresses(
@@ -467,7 +476,7 @@ public final class BrokerSettings {
                 defaults.reconnectTicksMin(),
                 defaults.reconnectTicksMax(),
                 0,
-                defaults.maxAppendBytes(),
+                maxAppendBytes,
                 defaults.maxInFlightBytes(),
                 defaults.maxUncommittedBytes(),
                 defaults.cacheBytes());

@@ -26,6 +26,8 @@ public enum Anomaly {
     HIGH_WATERMARK_REGRESS("high-watermark-regress", "the high watermark seen by a consumer never decreases"),
     READ_PAST_HIGH_WATERMARK("read-past-high-watermark", "a read returns committed records only"),
     STALE_END_OFFSET("stale-end-offset", "an end offset covers every record acknowledged before the request"),
+    STALE_LEADER_FETCH(
+            "stale-leader-fetch", "a LEADER fetch is stale for at most one election timeout after a leader change"),
     DUAL_OWNER("dual-owner", "a partition has one owner in a group at a time"),
     STALE_COMMIT("stale-commit", "a commit from a member that has lost the partition is rejected"),
     OFFSET_REGRESS("offset-regress", "a committed offset decreases only through an explicit reset"),

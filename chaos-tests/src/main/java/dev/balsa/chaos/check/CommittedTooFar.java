@@ -43,6 +43,7 @@ final class CommittedTooFar implements Checker {
                     Request.Write _,
                     Request.Read _,
                     Request.Stable _,
+                    Request.Watermark _,
                     Request.InitTransactions _,
                     Request.EndTransaction _,
                     Request.Admin _ -> {}

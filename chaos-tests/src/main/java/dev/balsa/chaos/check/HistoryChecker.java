@@ -91,6 +91,7 @@ public final class HistoryChecker {
                 new HighWatermarkRegress(),
                 new ReadPastHighWatermark(),
                 new StaleEndOffset(),
+                new StaleLeaderFetch(),
                 new DualOwner(historyIndex.rollbacks()),
                 new StaleCommit(historyIndex.rollbacks()),
                 new OffsetRegress(historyIndex),

@@ -56,6 +56,7 @@ final class Transactions {
                     Request.Owners _,
                     Request.End _,
                     Request.Stable _,
+                    Request.Watermark _,
                     Request.InitTransactions _,
                     Request.Write _,
                     Request.Read _,

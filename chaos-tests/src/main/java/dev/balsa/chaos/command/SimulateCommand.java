@@ -2,6 +2,7 @@ package dev.balsa.chaos.command;
 
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.simulated.BatchSummary;
+import dev.balsa.chaos.simulated.Mix;
 import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -42,6 +43,7 @@ import picocli.CommandLine.Option;
             "  balsa simulate --seeds 500",
             "  balsa simulate --replay 17 --nodes 5 --verbose",
             "  balsa simulate --cluster --seeds 500",
+            "  balsa simulate --cluster --fast --seeds 5000",
             "  balsa simulate --cluster --load lossy-recovery,transactions --seeds 100",
             "  balsa simulate --cluster --load compaction,high-rate --only",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
@@ -106,6 +108,12 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean wholeClusters;
 
     @Option(
+            names = "--fast",
+            description = "With --cluster: draw only membership changes, halts, crashes and network faults, under a "
+                    + "light load. Runs about ten times as many seeds.")
+    private boolean fast;
+
+    @Option(
             names = "--load",
             split = ",",
             paramLabel = "FEATURE",
@@ -137,6 +145,7 @@ final class SimulateCommand implements Callable<Integer> {
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
         require(faults == null || replayed != null, "--faults needs --replay");
         require(wholeClusters || load.isEmpty(), "--load needs --cluster");
+        require(wholeClusters || !fast, "--fast needs --cluster");
         require(!only || !load.isEmpty(), "--only needs --load");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
@@ -195,13 +204,15 @@ final class SimulateCommand implements Callable<Integer> {
                         .orElseThrow(() -> usage("--load has no feature " + name + "; choose from "
                                 + String.join(", ", new FeatureNames()))))
                 .collect(Collectors.toSet());
+        Mix mix = fast ? Mix.FAST : Mix.FULL;
         for (Feature feature : features) {
+            require(mix.offers(feature), "--load " + feature.text() + " is not available with --fast");
             require(
                     feature.appliesTo(features),
                     "--load " + feature.text() + " also needs "
                             + (feature == Feature.CLUSTER_RESTORE ? "backups" : "tiering or backups"));
         }
-        return new SimulatedOptions(nodes, features, !only, null, null);
+        return new SimulatedOptions(mix, nodes, features, !only, null, null);
     }
 
     static final class FeatureNames implements Iterable<String> {

@@ -151,7 +151,10 @@ public enum Allowance implements Counter {
             "Any other change that was acknowledged in the lost interval can be lost too",
             "Every change is an entry of some log, and is lost with it like a record."),
 
-    /** After a forced recovery or a rollback, a queue accounts only for the later records, and its totals are not checked. */
+    /**
+     * After a forced recovery or a rollback, a queue accounts only for the later records, and its totals are not
+     * checked.
+     */
     QUEUE_BEFORE_ROLLBACK(
             Kind.DISASTER,
             "such as an offset commit, a queue's acknowledgement or an ACL",
@@ -247,7 +250,10 @@ public enum Allowance implements Counter {
     /** The operator treats a cluster as healthy whose only problem is a clock that the run has set wrong. */
     WRONG_CLOCK_IN_HEALTH(Kind.HARNESS, "", "Health is right to report the clock, and the run never corrects it."),
 
-    /** No replica move starts once a wait for health has used half of its time. */
+    /** The time for recovery starts once the packets have arrived that were lost four times or more. */
+    RETRANSMISSION_AFTER_FAULTS(Kind.HARNESS, "", "TCP's backoff stalls a connection after the loss has ended."),
+
+    /** No relocation starts during a wait for health, and no other move once the wait has used half of its time. */
     MOVES_SUSPENDED_FOR_HEALTH(
             Kind.HARNESS, "", "Health reports a replica that catches up, and the workload would keep adding them."),
 

@@ -41,6 +41,7 @@ public enum Invariant implements Counter {
     ONE_STORE,
     OVERLOAD,
     PARTIAL_PARTITION,
+    MAJORITY_SERVES,
     MIRROR_RECORDS,
     MIRROR_OFFSETS,
     MIRROR_PROMOTION,

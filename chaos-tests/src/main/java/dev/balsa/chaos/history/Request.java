@@ -101,6 +101,9 @@ public sealed interface Request {
     /** Fetches the last stable offset. Linearizable. */
     record Stable(@SerializedName("k") String partition) implements Request {}
 
+    /** Reads the high watermark with a {@code LEADER} fetch, which relies on the read lease. */
+    record Watermark(@SerializedName("k") String partition) implements Request {}
+
     /** Takes over a transactional id, which fences its previous producers. */
     record InitTransactions(@SerializedName("id") String transactionalId) implements Request {}
 

@@ -17,6 +17,7 @@ record Signature(String function, Class<? extends Request> request, Class<? exte
             new Signature("read", Request.Read.class, Response.Value.class),
             new Signature("admin", Request.Admin.class, Response.Done.class),
             new Signature("stable", Request.Stable.class, Response.EndOffset.class),
+            new Signature("watermark", Request.Watermark.class, Response.EndOffset.class),
             new Signature("init", Request.InitTransactions.class, Response.Done.class),
             new Signature("send-offsets", Request.SendOffsets.class, Response.Done.class),
             new Signature("end-txn", Request.EndTransaction.class, Response.Done.class));

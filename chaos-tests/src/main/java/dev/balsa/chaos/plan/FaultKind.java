@@ -77,6 +77,10 @@ public enum FaultKind {
     STRAY_COPY(Scope.SIMULATED),
     /** Halts a few of the target's replicas, until they have recovered by themselves. */
     HALT(Scope.SIMULATED, Parameter.PERSISTENT),
+    /** Waits until the target copies a log, then kills or cuts off the leader or all learners of that partition. */
+    INTERRUPT_COPY(Scope.SIMULATED, Parameter.HITS_LEADER, Parameter.KILLS),
+    /** Stops the target's brokers in turn. They stay down until every partition with a majority has served. */
+    LASTING_OUTAGE(Scope.SIMULATED),
     /** The object store fails every call. With real processes it does so for all brokers, whatever the target. */
     STORE_OUTAGE(Scope.ADDED),
     /** Work on the object store takes up to this long. */

@@ -75,7 +75,20 @@ public enum Feature {
     /** After the faults, links between brokers stay broken until every broker has served every kind of request. */
     PARTIAL_PARTITION(0.2),
     /** Mirrors copy topics and groups from a model of Kafka, until a promotion. */
-    MIRROR(0.2);
+    MIRROR(0.2),
+    /** Whole replica sets move away and back, and faults hit their copies. */
+    RELOCATIONS(0.25),
+    /** The main topic has any number of replicas, but at least three if the seed loses disks. */
+    REPLICA_COUNTS(0.5),
+    /** The pacer has few permits, and replication proceeds in small steps. */
+    SMALL_LIMITS(0.4),
+    SEVERAL_LOOPS(0.4),
+    /** Brokers stay down until every partition that has a majority has served. */
+    LASTING_OUTAGE(0.25),
+    /** Every broker is asked for its high watermarks, also after it was deposed. */
+    LEASE_READS(0.25),
+    /** One disk at a time is replaced by an empty one. */
+    WIPES(0.05);
 
     private final double probability;
 
@@ -121,6 +134,14 @@ public enum Feature {
     /** Whether the feature needs the topics whose options let records expire. */
     public boolean deletesRecords() {
         return this == TIME_RETENTION || this == SIZE_RETENTION || this == OPTION_CHANGES;
+    }
+
+    /** Whether the feature's faults destroy what a broker has stored, so that a partition needs three replicas. */
+    public boolean losesDisks() {
+        return switch (this) {
+            case WIPES, OPERATOR_FAULTS, FORCED_RECOVERY, LOSSY_RECOVERY, UNWITNESSED_ROLLBACK, CORRUPTION -> true;
+            default -> false;
+        };
     }
 
     /** Returns the name in result lines. */

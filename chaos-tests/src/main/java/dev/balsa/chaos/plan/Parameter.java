@@ -29,7 +29,11 @@ public enum Parameter {
     /** Whether healing corrects the clock, or it stays wrong until the run ends. */
     CORRECTED("corrected", "kept"),
     /** Whether a replica halts whenever it runs with its present log, or only once. */
-    PERSISTENT("persistent", "transient");
+    PERSISTENT("persistent", "transient"),
+    /** Whether the fault hits the sender of a copy, or its receivers. */
+    HITS_LEADER("leader", "learners"),
+    /** Whether the brokers are killed, or cut off from the others. */
+    KILLS("kill", "cut");
 
     private final int min;
     private final int max;

@@ -10,6 +10,10 @@ import java.util.function.Supplier;
 public final class SwarmPlan {
     private static final int HOUR_SECONDS = 3_600;
     private static final int YEAR_SECONDS = 365 * 24 * HOUR_SECONDS;
+
+    /** Slightly less than the reopenings of a halted replica take, which precede its rebuild. */
+    private static final long REBUILD_DELAY_MS = 12_900;
+
     private static final List<FaultKind> SINGLE_BROKER_MISTAKES = OperatorScript.KINDS.stream()
             .filter(kind -> kind != FaultKind.WIPE_TWO_DISKS && kind != FaultKind.RESTORE_WITHOUT_WITNESS)
             .toList();
@@ -30,7 +34,11 @@ public final class SwarmPlan {
     public static Plan generate(long seed, PlanOptions background, Set<Feature> features) {
         SwarmPlan plan = new SwarmPlan(seed, background);
         features.forEach(feature -> plan.addFaultsOf(feature, features));
-        Plan drawn = new Plan(seed, background.durationMs(), plan.faults);
+        long lastMs = plan.faults.stream()
+                .filter(planned -> planned.fault().kind() == FaultKind.INTERRUPT_COPY)
+                .mapToLong(PlannedFault::atMs)
+                .reduce(background.durationMs(), Math::max);
+        Plan drawn = new Plan(seed, lastMs, plan.faults);
         if (features.contains(Feature.OVERLOAD)) {
             drawn = OverloadPlan.SIMULATED.addTo(drawn, background);
         }
@@ -83,7 +91,22 @@ public final class SwarmPlan {
             }
             case HALTS -> {
                 for (int left = random.between(1, 3); left > 0; left--) {
-                    add(anyTimeMs(), 0, Fault.of(FaultKind.HALT, random.chance(0.4) ? 1 : 0), generator.single());
+                    addHalt(all.contains(Feature.RELOCATIONS));
+                }
+            }
+            case RELOCATIONS -> {
+                for (int left = random.between(1, 3); left > 0; left--) {
+                    addCopyInterruption(durationMs / 8 + anyTimeMs() * 3 / 4, new Target.All());
+                }
+            }
+            case LASTING_OUTAGE -> {
+                int pick = random.between(0, 99);
+                Target target = random.chance(0.8) ? new Target.Minority(pick) : new Target.Majority(pick);
+                add(anyTimeMs(), random.between(500, 3_000), Fault.of(FaultKind.LASTING_OUTAGE), target);
+            }
+            case WIPES -> {
+                for (int left = random.between(1, 2); left > 0; left--) {
+                    addDrawn(anyTimeMs(), FaultKind.WIPE_DISK);
                 }
             }
             case STORE_HANGS ->
@@ -120,6 +143,26 @@ public final class SwarmPlan {
             add(atMs, lengthMs, fault, target);
             atMs = isCorrected ? atMs + lengthMs + random.between(100, 4_000) : durationMs;
         }
+    }
+
+    private void addHalt(boolean interruptsRebuild) {
+        long atMs = anyTimeMs();
+        boolean isPersistent = random.chance(0.4);
+        Fault halt = Fault.of(FaultKind.HALT, isPersistent ? 1 : 0);
+        if (isPersistent && interruptsRebuild) {
+            // A role could pass to another broker before the rebuild.
+            Target broker = new Target.One(random.between(0, 99));
+            add(atMs / 2, 0, halt, broker);
+            addCopyInterruption(atMs / 2 + REBUILD_DELAY_MS, broker);
+        } else {
+            add(atMs, 0, halt, generator.single());
+        }
+    }
+
+    /** The fault outlasts an election timeout. */
+    private void addCopyInterruption(long atMs, Target target) {
+        Fault fault = Fault.of(FaultKind.INTERRUPT_COPY, random.chance(0.4) ? 1 : 0, random.chance(0.4) ? 1 : 0);
+        add(atMs, random.between(1_500, 3_000), fault, target);
     }
 
     private void addClockJumps() {

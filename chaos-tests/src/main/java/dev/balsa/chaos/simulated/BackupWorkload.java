@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.chaos.coverage.Invariant;
@@ -26,8 +27,15 @@ final class BackupWorkload implements Workload {
             image.topics().values().stream()
                     .filter(topic -> !topic.name().startsWith("__") && !TopicChurn.owns(topic.name()))
                     .forEach(topic ->
-                            topics.put(topic.name() + "/" + topic.partitions().size(), topic.configs()));
+                            topics.put(topic.name() + "/" + topic.partitions().size(), backedUp(topic.configs())));
             return new Settings(image.security(), topics);
+        }
+
+        /** A backup omits the throttle of a move, which names brokers of the original. */
+        private static Map<String, String> backedUp(Map<String, String> configs) {
+            Map<String, String> kept = new TreeMap<>(configs);
+            kept.remove(TopicOption.LEADER_REPLICATION_THROTTLED_REPLICAS.key());
+            return kept;
         }
     }
 

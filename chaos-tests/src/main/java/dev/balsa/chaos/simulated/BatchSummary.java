@@ -1,13 +1,16 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.RunStatistics;
 import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
 import dev.balsa.chaos.check.Verdict;
+import dev.balsa.chaos.coverage.Counter;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.simulation.Seeds;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The totals of a batch of seeds, and what each checker has checked in them. Not thread-safe. */
@@ -30,9 +34,34 @@ public final class BatchSummary {
             new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text(),
             new Reached(RareBranch.PARTITION_STATE_LOST).text());
 
+    /** What the fast mix is meant to check and to do. The other checkers need features that it lacks. */
+    private static final List<String> FAST_SUBJECTS = Stream.concat(
+                    Stream.of(
+                                    Anomaly.LOST_WRITE,
+                                    Anomaly.UNSEEN,
+                                    Anomaly.INCONSISTENT_OFFSETS,
+                                    Anomaly.STALE_LEADER_FETCH,
+                                    Anomaly.TWO_LEADERS,
+                                    Anomaly.FALSE_HEALTH,
+                                    Anomaly.SLOW_RECOVERY)
+                            .map(Anomaly::text),
+                    Stream.<Counter>of(
+                                    Invariant.MEMBERSHIP,
+                                    Invariant.HALT_RECOVERY,
+                                    Invariant.MAJORITY_SERVES,
+                                    Coverage.Event.SETS_MOVED_BACK,
+                                    Coverage.Event.MOVES_CANCELLED,
+                                    Coverage.Event.REPLICATION_FACTORS_CHANGED,
+                                    Coverage.Event.COPIES_INTERRUPTED,
+                                    Coverage.Event.REPLICAS_REBUILT,
+                                    Coverage.Event.PARTITIONS_WITHOUT_MAJORITY)
+                            .map(Counter::text))
+            .toList();
+
     /** @param seeds the number of seeds that gave the checker something to check */
     public record Checked(long checks, int seeds) {}
 
+    private final Mix mix;
     private final Map<String, Checked> checkers = new LinkedHashMap<>();
     private final Map<String, Checked> branches = new LinkedHashMap<>();
     private final Coverage coverage = new Coverage();
@@ -45,7 +74,9 @@ public final class BatchSummary {
     private long simulatedMs;
     private @Nullable SimulatedResult firstFailure;
 
-    private BatchSummary() {}
+    private BatchSummary(Mix mix) {
+        this.mix = mix;
+    }
 
     /**
      * Runs the seeds {@code from, from + 1, ...}. The results do not depend on the number of threads.
@@ -55,7 +86,7 @@ public final class BatchSummary {
     public static BatchSummary run(
             long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
             throws InterruptedException {
-        BatchSummary summary = new BatchSummary();
+        BatchSummary summary = new BatchSummary(options.mix());
         Seeds.run(from, seeds, threads, seed -> SimulatedRun.run(seed, options), result -> {
             onResult.accept(result);
             summary.add(result);
@@ -107,9 +138,17 @@ public final class BatchSummary {
         return Collections.unmodifiableMap(checkers);
     }
 
-    /** Returns the names of the checkers that had nothing to check. */
+    /** Returns the names of the mix's checkers that had nothing to check, and of its events that never occurred. */
     public List<String> unchecked() {
-        return namesWithZero(checkers);
+        if (mix == Mix.FULL) {
+            return namesWithZero(checkers);
+        }
+        Stream<String> missingEvents = Arrays.stream(Coverage.Event.values())
+                .filter(event -> coverage.get(event) == 0)
+                .map(Counter::text);
+        return Stream.concat(namesWithZero(checkers).stream(), missingEvents)
+                .filter(FAST_SUBJECTS::contains)
+                .toList();
     }
 
     /** Returns how often, and in how many seeds, each rare branch ran. */
@@ -117,9 +156,9 @@ public final class BatchSummary {
         return Collections.unmodifiableMap(branches);
     }
 
-    /** Returns the names of the rare branches that never ran. */
+    /** Returns the names of the rare branches that never ran. They belong to features that the fast mix lacks. */
     public List<String> unreached() {
-        return namesWithZero(branches);
+        return mix == Mix.FULL ? namesWithZero(branches) : List.of();
     }
 
     /** Whether every branch ran that a long random mix has to reach. */

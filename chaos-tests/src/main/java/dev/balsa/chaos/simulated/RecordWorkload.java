@@ -47,7 +47,8 @@ final class RecordWorkload implements Workload {
 
     @Override
     public void setUp() {
-        checkedTopics().forEach(topic -> cluster.createTopic(topic, cluster.topicConfigs()));
+        checkedTopics()
+                .forEach(topic -> cluster.createTopic(topic, cluster.shape().replicas(), cluster.topicConfigs()));
     }
 
     @Override

@@ -1,6 +1,8 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.chaos.workload.TopicChurn;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
@@ -8,8 +10,10 @@ import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -17,12 +21,15 @@ import java.util.TreeMap;
  * any report.
  */
 final class RedundancyOracle {
-    private static final Comparator<RaftStatus> BY_LOG =
+    static final Comparator<RaftStatus> BY_LOG =
             Comparator.comparingInt(RaftStatus::lastTerm).thenComparingLong(RaftStatus::lastIndex);
 
     private final List<SimulatedMachine> machines;
     private final int disruptions;
     private final Map<String, Long> commitIndexes = new TreeMap<>();
+
+    /** The groups that are meant to have one or two voters. Health promises only that these are in sync. */
+    private final Set<String> withoutRedundancy = new HashSet<>();
 
     /** Records what is committed now, just before a health check is sent. */
     RedundancyOracle(List<SimulatedMachine> machines) {
@@ -55,12 +62,26 @@ final class RedundancyOracle {
                     .map(RaftStatus::self)
                     .filter(voters::contains)
                     .toList();
-            if (usable.size() - 1 <= voters.size() / 2) {
+            int lost = withoutRedundancy.contains(partition) ? 0 : 1;
+            if (usable.size() - lost <= voters.size() / 2) {
                 atRisk.add(partition + " has the voters " + voters + ", of which only " + usable
                         + " are running and have index " + commitIndex);
             }
         });
         return atRisk;
+    }
+
+    /** Returns the lower of the numbers before and after a move. */
+    private static int intendedVoters(SimulatedMachine machine, RaftGroupId group) {
+        if (group.equals(RaftGroupId.METADATA)) {
+            return machine.initialControllers();
+        }
+        PartitionAssignment assignment = machine.image().partition(group);
+        return assignment == null
+                ? ClusterShape.REDUNDANCY
+                : Math.min(
+                        assignment.partition().brokers().size(),
+                        assignment.partition().currentBrokers().size());
     }
 
     private int disruptions() {
@@ -74,8 +95,11 @@ final class RedundancyOracle {
                 GroupDescriptor descriptor = group.log().descriptor();
                 // The replicas of a topic that is being deleted disappear one by one.
                 if (!TopicChurn.owns(descriptor.topic())) {
-                    replicas.computeIfAbsent(descriptor.topic() + "-" + descriptor.partition(), _ -> new ArrayList<>())
-                            .add(group.status());
+                    String partition = descriptor.topic() + "-" + descriptor.partition();
+                    replicas.computeIfAbsent(partition, _ -> new ArrayList<>()).add(group.status());
+                    if (intendedVoters(machine, group.id()) < ClusterShape.REDUNDANCY) {
+                        withoutRedundancy.add(partition);
+                    }
                 }
             }
         }

@@ -6,16 +6,21 @@ import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
+import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.RecoverClusterRequest;
 import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
+import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -27,6 +32,7 @@ import java.util.function.Consumer;
 final class SimulatedAdmin extends RawClient {
     private static final long REQUEST_TIMEOUT_MS = 5_000;
     private static final long WAIT_TIMEOUT_MS = 60_000;
+    private static final long REPEAT_PAUSE_MS = 100;
 
     private record Waiter(boolean clearsQuarantine, long deadlineMs, Runnable then) {}
 
@@ -58,6 +64,11 @@ final class SimulatedAdmin extends RawClient {
         this.isFaultActive = isFaultActive;
     }
 
+    /** Whether the operator waits for a healthy cluster, so that the caller should start no throttled move. */
+    boolean isWaiting() {
+        return context.coverage().allows(Allowance.MOVES_SUSPENDED_FOR_HEALTH, !waiters.isEmpty());
+    }
+
     /** Whether a wait for health has used up half of its time, so that the caller should start no move. */
     boolean hasWaitedLong() {
         return context.coverage()
@@ -87,6 +98,30 @@ final class SimulatedAdmin extends RawClient {
                         .build(),
                 _ -> then.run(),
                 _ -> then.run());
+    }
+
+    /** Creates a topic, then runs {@code then}; fails the run on a timeout. */
+    void createTopic(CreateTopicRequest request, Runnable then) {
+        repeat(TopicServiceGrpc.getCreateTopicMethod(), request, ErrorReason.TOPIC_EXISTS, deadlineMs(), then);
+    }
+
+    /** Deletes a topic, then runs {@code then}; fails the run on a timeout. */
+    void deleteTopic(String topic, Runnable then) {
+        var request = DeleteTopicRequest.newBuilder().setName(topic).build();
+        repeat(TopicServiceGrpc.getDeleteTopicMethod(), request, ErrorReason.UNKNOWN_TOPIC, deadlineMs(), then);
+    }
+
+    /** @param repeated the error which shows that an earlier attempt has taken effect */
+    private <Q, S> void repeat(
+            MethodDescriptor<Q, S> method, Q request, ErrorReason repeated, long deadlineMs, Runnable then) {
+        call(method, request, _ -> then.run(), failure -> {
+            if (failure.reason().equals(repeated.name())) {
+                then.run();
+            } else {
+                failAfter(deadlineMs, method.getBareMethodName() + " did not succeed", failure);
+                process.schedule(REPEAT_PAUSE_MS, () -> repeat(method, request, repeated, deadlineMs, then));
+            }
+        });
     }
 
     /** Runs the listener at each verdict that counts as healthy. */

@@ -15,9 +15,9 @@ record SimulatedCluster(
         SimulatedClientContext context,
         List<SimulatedMachine> machines,
         Set<Feature> features,
+        ClusterShape shape,
         ClockErrors clocks,
         Waiter waiter) {
-    private static final int REPLICAS = 3;
     private static final long CREATE_PAUSE_MS = 200;
 
     boolean has(Feature feature) {
@@ -46,11 +46,16 @@ record SimulatedCluster(
                 : Map.of();
     }
 
-    /** Advances the time until the topic exists. */
+    /** Advances the time until the topic exists, with three replicas. */
     void createTopic(WorkloadContext topic, Map<String, String> configs) {
+        createTopic(topic, ClusterShape.REDUNDANCY, configs);
+    }
+
+    /** Advances the time until the topic exists. */
+    void createTopic(WorkloadContext topic, int replicas, Map<String, String> configs) {
         Clients clients = new Clients(context);
         Supplier<TopicCreator> creator = clients.start(
-                process -> new TopicCreator(process, topic, REPLICAS, configs), CREATE_PAUSE_MS, CREATE_PAUSE_MS);
+                process -> new TopicCreator(process, topic, replicas, configs), CREATE_PAUSE_MS, CREATE_PAUSE_MS);
         waiter.until(Invariant.LIVENESS, () -> creator.get().isCreated(), () -> topic.topic() + " is not created");
         clients.stop();
     }

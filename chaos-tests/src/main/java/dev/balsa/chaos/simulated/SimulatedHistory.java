@@ -31,6 +31,7 @@ final class SimulatedHistory implements HistoryRecorder {
     private final WorkloadProgress workloads = new WorkloadProgress();
     private long nextOperation = 1;
     private long acknowledged;
+    private int inFlight;
 
     SimulatedHistory(SimulatedWorld world, HistoryHeader header) {
         this.world = world;
@@ -47,6 +48,11 @@ final class SimulatedHistory implements HistoryRecorder {
         return acknowledged;
     }
 
+    /** Whether every operation has an outcome. That of a crashed client never gets one. */
+    boolean isComplete() {
+        return inFlight == 0;
+    }
+
     /** Whether every workload has as many successful operations as the checker requires. */
     boolean hasEnoughSuccesses() {
         return workloads.hasEnoughSuccesses();
@@ -55,6 +61,11 @@ final class SimulatedHistory implements HistoryRecorder {
     @Override
     public void event(HistoryEvent event) {
         workloads.observe(event);
+        inFlight += switch (event) {
+            case HistoryEvent.Invoked _ -> 1;
+            case HistoryEvent.Succeeded _, HistoryEvent.Rejected _, HistoryEvent.Unknown _ -> -1;
+            default -> 0;
+        };
         long timeNs = TimeUnit.MICROSECONDS.toNanos(world.queue().nowUs());
         lines.add(new HistoryLine(lines.size() + 2, timeNs, event));
         world.trace().record(Trace.NO_NODE, event.getClass().getSimpleName(), lines.size(), event);

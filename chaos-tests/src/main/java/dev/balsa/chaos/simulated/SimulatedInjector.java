@@ -11,6 +11,7 @@ import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.SwarmPlan;
 import dev.balsa.chaos.plan.Target;
 import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Trace;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -44,6 +45,7 @@ final class SimulatedInjector {
     /** Per step, so that about a fifth of the shutdowns are interrupted. */
     private static final double SHUTDOWN_CRASH_PROBABILITY = 0.04;
 
+    private final SimulatedCluster cluster;
     private final SimulatedClientContext context;
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
@@ -62,6 +64,7 @@ final class SimulatedInjector {
     private boolean isFinished;
 
     SimulatedInjector(SimulatedCluster cluster, LeaderWatcher watcher, Workloads workloads, SimulatedAdmin admin) {
+        this.cluster = cluster;
         this.context = cluster.context();
         this.world = context.world();
         this.network = context.network();
@@ -127,7 +130,7 @@ final class SimulatedInjector {
             next.run();
         };
         world.queue().in(SimulatedRun.us(planned.atMs() - nowMs), () -> {
-            if (planned.fault().kind().isExclusive()) {
+            if (planned.fault().kind().isExclusive() || planned.fault().kind() == FaultKind.LASTING_OUTAGE) {
                 whenIdle(() -> admin.whenHealthy(false, () -> begin(planned, next)));
             } else if (planned.fault().kind().corruptsDisk()) {
                 corruption.whenOver(() -> admin.whenHealthy(false, concurrently));
@@ -185,14 +188,27 @@ final class SimulatedInjector {
             case HALT -> new HaltFault(world, machines, supervisor, machine(brokers.getFirst())).run(planned, healed);
             case STORE_HANG -> HungStoreProbe.run(context, planned.durationMs(), inject(planned, brokers), healed);
             case OBJECT_CORRUPTION, OBJECT_LOSS, OBJECT_HIDING, STORE_FORK -> objectFaults.run(planned, healed);
-            default -> {
-                Runnable undo = inject(planned, brokers);
-                world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
-                    undo.run();
-                    healed.run();
-                });
-            }
+            case LASTING_OUTAGE -> new LastingOutage(cluster, supervisor, admin, planned, brokers).run(healed);
+            case INTERRUPT_COPY ->
+                new CopyWatcher(world, machines, world.random("copy-" + planned.id()))
+                        .await(brokers, copy -> healInTime(planned, interrupt(planned.fault(), copy), healed));
+            default -> healInTime(planned, inject(planned, brokers), healed);
         }
+    }
+
+    private void healInTime(PlannedFault planned, Runnable undo, Runnable healed) {
+        world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
+            undo.run();
+            healed.run();
+        });
+    }
+
+    private Runnable interrupt(Fault fault, CopyWatcher.Copy copy) {
+        List<Integer> victims = fault.is(Parameter.HITS_LEADER) ? List.of(copy.leader()) : copy.learners();
+        world.trace().record(Trace.NO_NODE, "interrupt", copy.leader(), copy);
+        return fault.is(Parameter.KILLS)
+                ? stop(victims, SimulatedMachine::kill)
+                : cut(between(victims, others(victims), true, true));
     }
 
     /** Shuts the brokers down together, and starts each one this long after its exit. */
@@ -235,7 +251,7 @@ final class SimulatedInjector {
         return switch (role) {
             case Target.Leader(String partition) -> known(watcher.leader(partition));
             case Target.Follower(String partition, int pick) ->
-                1 + (known(watcher.leader(partition)) + pick % (all - 1)) % all;
+                1 + (known(watcher.leader(partition)) + pick % Math.max(1, all - 1)) % all;
             case Target.ControllerLeader() -> known(watcher.controller());
             case Target.Coordinator _ -> known(watcher.coordinator());
             case Target.TransactionCoordinator(String id) -> known(watcher.transactionCoordinator(id));

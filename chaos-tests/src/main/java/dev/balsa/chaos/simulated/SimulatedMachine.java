@@ -94,6 +94,7 @@ final class SimulatedMachine {
     private long wallOffsetMs;
     private FeatureRange featureLevels = FeatureRange.SUPPORTED;
 
+    private SimulatedLimits limits = SimulatedLimits.DEFAULT;
     private long clockErrorMs;
     private Consumer<MetadataImage> imageWatcher = _ -> {};
     private long watchedVersion = -1;
@@ -169,6 +170,10 @@ final class SimulatedMachine {
 
     int id() {
         return id;
+    }
+
+    int initialControllers() {
+        return controllers;
     }
 
     int host() {
@@ -257,6 +262,11 @@ final class SimulatedMachine {
     /** Installs a version that supports these feature levels, for the following starts. */
     void install(FeatureRange levels) {
         featureLevels = levels;
+    }
+
+    /** Sets the limits for the following starts of this machine alone. */
+    void setLimits(SimulatedLimits others) {
+        limits = others;
     }
 
     /** Adds broker options for the following starts. */
@@ -451,7 +461,8 @@ final class SimulatedMachine {
                 objectStore,
                 electionListener,
                 halts::onHalted,
-                featureLevels);
+                featureLevels,
+                limits);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
@@ -470,35 +481,36 @@ final class SimulatedMachine {
 
     private BrokerSettings settings() throws ConfigException {
         BrokerSettings settings = BrokerSettings.of(new ConfigReader(BrokerSettings.OPTIONS)
-                .overrides(mistake.options(
-                        id,
-                        controllers,
-                        broker -> Hosts.listener(firstHost + broker),
-                        broker -> Hosts.peerListener(firstHost + broker)))
-                .overrides(Map.of(
-                        "node.id",
-                        Integer.toString(id),
-                        "log.dir",
-                        DATA.toString(),
-                        "journal.file.bytes",
-                        "2MiB",
-                        "journal.files",
-                        "4",
-                        "raft.loops",
-                        "1",
-                        "leader.rebalance.delay.ms",
-                        changesMembership ? "2000" : "20000",
-                        "offsets.topic.num.partitions",
-                        "2",
-                        "transaction.state.log.num.partitions",
-                        "2",
-                        "group.min.session.timeout.ms",
-                        "1000"))
-                // With odd seeds, every saved producer, transactional id and empty group leaves the heap.
-                .overrides(Map.of("state.cache.bytes", world.seed() % 2 == 0 ? "0" : "1"))
-                .overrides(hasKafkaListener ? Map.of("kafka.listener", Hosts.kafkaListener(host())) : Map.of())
-                .overrides(extraOptions)
-                .read());
+                        .overrides(mistake.options(
+                                id,
+                                controllers,
+                                broker -> Hosts.listener(firstHost + broker),
+                                broker -> Hosts.peerListener(firstHost + broker)))
+                        .overrides(Map.of(
+                                "node.id",
+                                Integer.toString(id),
+                                "log.dir",
+                                DATA.toString(),
+                                "journal.file.bytes",
+                                "2MiB",
+                                "journal.files",
+                                "4",
+                                "raft.loops",
+                                "1",
+                                "leader.rebalance.delay.ms",
+                                changesMembership ? "2000" : "20000",
+                                "offsets.topic.num.partitions",
+                                "2",
+                                "transaction.state.log.num.partitions",
+                                "2",
+                                "group.min.session.timeout.ms",
+                                "1000"))
+                        // With odd seeds, every saved producer, transactional id and empty group leaves the heap.
+                        .overrides(Map.of("state.cache.bytes", world.seed() % 2 == 0 ? "0" : "1"))
+                        .overrides(hasKafkaListener ? Map.of("kafka.listener", Hosts.kafkaListener(host())) : Map.of())
+                        .overrides(extraOptions)
+                        .read())
+                .withMaxAppendBytes(limits.maxAppendBytes());
         return offsetRetention == null ? settings : settings.withOffsetRetention(offsetRetention);
     }
 

@@ -20,6 +20,9 @@ final class SimulatedNetwork {
     private static final long RETRANSMIT_MIN_US = 1_000;
     private static final long RETRANSMIT_MAX_US = 200_000;
 
+    /** The time that four retransmissions take. */
+    private static final long STALL_US = 3_000_000;
+
     private record Route(int from, int to) {}
 
     private final SimulatedWorld world;
@@ -33,6 +36,7 @@ final class SimulatedNetwork {
     private final Set<SimulatedConnection> connections = new LinkedHashSet<>();
 
     private final ObjIntConsumer<String> observer;
+    private long stalledUntilMs;
 
     SimulatedNetwork(SimulatedWorld world) {
         this(world, (_, _) -> {});
@@ -54,7 +58,16 @@ final class SimulatedNetwork {
     }
 
     long latencyUs(int from, int to) {
-        return link(from, to).latencyUs(random);
+        long latencyUs = link(from, to).latencyUs(random);
+        if (latencyUs >= STALL_US) {
+            stalledUntilMs = Math.max(stalledUntilMs, world.nowMs() + latencyUs / 1_000);
+        }
+        return latencyUs;
+    }
+
+    /** Returns when the last packet arrives that was lost so often that it stalls its connection for seconds. */
+    long stalledUntilMs() {
+        return stalledUntilMs;
     }
 
     /**

@@ -41,11 +41,10 @@ final class SimulatedPlatform implements BrokerPlatform {
     private static final long HANDOVER_US = 15;
     private static final long READ_MAX_US = 600;
 
-    /** Small, so that a run recycles journal files and rolls segments. */
-    private static final int JOURNAL_FILE_BYTES = 2 << 20;
-
     private static final int JOURNAL_FILES = 3;
     static final int RESERVE_BYTES = 256 << 10;
+
+    /** Small, so that a run rolls segments. */
     private static final SegmentSettings SEGMENTS = new SegmentSettings(256 << 10, 4 << 10);
 
     /** Opens the state store of a directory. */
@@ -54,6 +53,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     }
 
     private final FeatureRange featureLevels;
+    private final SimulatedLimits limits;
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
     private final SimulatedProcess process;
@@ -76,7 +76,9 @@ final class SimulatedPlatform implements BrokerPlatform {
             @Nullable FaultyStore store,
             SimulatedMachine.ElectionListener elections,
             Consumer<Halt> halts,
-            FeatureRange featureLevels) {
+            FeatureRange featureLevels,
+            SimulatedLimits limits) {
+        this.limits = limits;
         this.featureLevels = featureLevels;
         this.halts = halts;
         this.store = store;
@@ -149,7 +151,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Override
     public LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings small = new LogStoreSettings(
-                        JOURNAL_FILE_BYTES,
+                        limits.journalFileBytes(),
                         JOURNAL_FILES,
                         SEGMENTS,
                         settings.queueBytes(),
@@ -177,7 +179,7 @@ final class SimulatedPlatform implements BrokerPlatform {
                 dependencies.blockingIo(),
                 dependencies.failures(),
                 dependencies.throttle());
-        MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), filtered);
+        MultiRaftHost made = MultiRaftHost.stepped(limits.applyTo(settings), filtered);
         made.addHaltListener(halts);
         loops = made;
         return made;

@@ -24,6 +24,7 @@ import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,22 +43,17 @@ import java.util.stream.IntStream;
 public final class SimulatedRun {
     private static final String TOPIC = "orders";
     private static final String GROUP = "readers";
-    private static final int PARTITIONS = 2;
     private static final HistoryHeader.MinimumActivity MIN_ACTIVITY = new HistoryHeader.MinimumActivity(100, 1);
     private static final long MAX_EVENTS = 20_000_000;
-    private static final long QUIET_MS = 1_000;
-    private static final long FAULTS_MS = 15_000;
-    private static final long HEALED_MS = 4_000;
     private static final long MAX_HEALED_MS = 12_000;
 
     /** The call timeout plus time for the response to arrive. */
     private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;
 
     private static final long WATCH_PAUSE_MS = 300;
-    private static final long GAP_MIN_MS = 700;
-    private static final long GAP_MAX_MS = 5_000;
-    private static final long PERIOD_MS = 8_000;
+    private static final int MAX_LOOPS = 4;
 
+    private final Mix mix;
     private final SimulatedWorld world;
     private final Plan plan;
     private final SimulatedHistory history;
@@ -74,16 +70,15 @@ public final class SimulatedRun {
         EventQueue queue = new EventQueue(MAX_EVENTS);
         world = SimulatedWorld.of(seed, queue, new Trace(queue, options.lines()));
         SimulatedNetwork network = new SimulatedNetwork(world);
-        int brokers = options.brokers() > 0
-                ? options.brokers()
-                : (world.random("size").chance(0.8) && !features.contains(Feature.MEMBERSHIP) ? 3 : 5);
+        mix = options.mix();
+        ClusterShape shape = ClusterShape.draw(world, options, features);
         plan = plan(seed, options);
-        history = new SimulatedHistory(world, header(brokers, options));
-        List<SimulatedMachine> machines = IntStream.rangeClosed(1, brokers)
-                .mapToObj(id -> new SimulatedMachine(world, network, id, brokers, this::onBrokerExit))
+        history = new SimulatedHistory(world, header(shape.brokers(), options));
+        List<SimulatedMachine> machines = IntStream.rangeClosed(1, shape.brokers())
+                .mapToObj(id -> new SimulatedMachine(world, network, id, shape.controllers(), this::onBrokerExit))
                 .toList();
         machines.forEach(machine -> machine.watchElections((replica, term) -> onElected(machine, replica, term)));
-        WorkloadContext main = WorkloadContext.of(history, TOPIC, PARTITIONS, GROUP, world.coverage());
+        WorkloadContext main = WorkloadContext.of(history, TOPIC, mix.partitions, GROUP, world.coverage());
         BackupLoad backups = features.contains(Feature.BACKUPS) ? new BackupLoad(main, world::nowMs) : null;
         var context = new SimulatedClientContext(
                 world,
@@ -94,6 +89,7 @@ public final class SimulatedRun {
                 context,
                 machines,
                 features,
+                shape,
                 new ClockErrors(machines, world::nowMs, features.contains(Feature.MEMBERSHIP)),
                 new Waiter(world));
         if (world.random("balance").chance(0.5)) {
@@ -102,6 +98,14 @@ public final class SimulatedRun {
         if (features.contains(Feature.SEGMENT_COPIES)) {
             cluster.addOptions(Map.of("replica.copy.min.lag.bytes", "1"));
         }
+        SimulatedLimits limits = SimulatedLimits.draw(world.random("limits"), mix, features);
+        machines.forEach(machine -> machine.setLimits(limits));
+        world.trace().record(Trace.NO_NODE, "shape", 0, List.of(shape, limits));
+        if (features.contains(Feature.SEVERAL_LOOPS)) {
+            Randomness loops = world.random("loops");
+            machines.forEach(
+                    machine -> machine.addOptions(Map.of("raft.loops", Integer.toString(loops.between(1, MAX_LOOPS)))));
+        }
         if (features.contains(Feature.WORKER_PAUSES)) {
             world.pauses().enable(WorkerPauses.random(world.random("worker-pauses")));
         }
@@ -109,12 +113,14 @@ public final class SimulatedRun {
         admin = new SimulatedAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
         watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(features));
-        Workloads drawn = Workloads.of(cluster, backups, admin::hasWaitedLong);
+        Workloads drawn = Workloads.of(cluster, backups, admin);
         injector = new SimulatedInjector(cluster, watcher, drawn, admin);
-        ServiceOracle services = new ServiceOracle(cluster, injector);
-        admin.onHealthy(services::onHealthy);
         workloads.addAll(drawn.all());
-        workloads.add(services);
+        if (mix == Mix.FULL) {
+            ServiceOracle services = new ServiceOracle(cluster, injector);
+            admin.onHealthy(services::onHealthy);
+            workloads.add(services);
+        }
         admin.onProblem(problem -> workloads.forEach(workload -> workload.onProblem(problem)));
     }
 
@@ -130,7 +136,7 @@ public final class SimulatedRun {
         }
         Set<Feature> features = options.features(seed);
         List<String> partitions = new ArrayList<>();
-        IntStream.range(0, PARTITIONS).forEach(number -> partitions.add(TOPIC + "-" + number));
+        IntStream.range(0, options.mix().partitions).forEach(number -> partitions.add(TOPIC + "-" + number));
         if (RetentionWorkload.isIn(features)) {
             RetentionWorkload.TOPICS.forEach(topic -> partitions.add(topic + "-0"));
         }
@@ -143,17 +149,11 @@ public final class SimulatedRun {
         if (features.contains(Feature.MIRROR)) {
             partitions.add(MirrorLoad.TARGETED_PARTITION);
         }
-        PlanOptions ordinary = new PlanOptions(
-                FAULTS_MS,
-                GAP_MIN_MS,
-                GAP_MAX_MS,
-                PERIOD_MS,
-                /* repairMs= */ 0,
-                /* settleMs= */ 0,
-                SimulatedInjector.KINDS,
-                partitions,
-                features.contains(Feature.GROUPS) ? List.of(GROUP) : List.of(),
-                transactionalIds(features));
+        PlanOptions ordinary = options.mix()
+                .ordinaryFaults(
+                        partitions,
+                        features.contains(Feature.GROUPS) ? List.of(GROUP) : List.of(),
+                        transactionalIds(features));
         return SwarmPlan.generate(seed, ordinary, features);
     }
 
@@ -233,10 +233,18 @@ public final class SimulatedRun {
     /** Starts the brokers on empty disks and creates the topics. */
     private void formCluster() {
         injector.bootstrap(plan);
+        if (mix == Mix.FAST) {
+            // Neither a small topic nor health waits for a broker that is not a controller.
+            cluster.waiter().until(Invariant.LIVENESS, this::haveAllJoined, () -> "a broker has not joined");
+        }
         workloads.forEach(Workload::setUp);
         cluster.waiter().until(Invariant.LIVENESS, injector::isIdle, () -> "the crashes during bootstrap are not over");
         adminProcess.start(admin, admin::pauseMs);
         awaitHealthy();
+    }
+
+    private boolean haveAllJoined() {
+        return cluster.machines().stream().allMatch(machine -> machine.image().broker(machine.id()) != null);
     }
 
     private void runPhases() {
@@ -244,28 +252,43 @@ public final class SimulatedRun {
         phase(Phase.QUIET);
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS);
         workloads.forEach(Workload::start);
-        waiter.advance(QUIET_MS);
+        waiter.advance(mix.quietMs);
 
         phase(Phase.FAULTS);
         injector.schedule(plan);
         waiter.until(injector::isFinished);
+        long stalledMs = cluster.context().network().stalledUntilMs() - world.nowMs();
+        if (world.coverage().allows(Allowance.RETRANSMISSION_AFTER_FAULTS, stalledMs > 0)) {
+            world.trace().record(Trace.NO_NODE, "stalled", stalledMs, stalledMs + " ms");
+            waiter.advance(stalledMs);
+        }
 
         phase(Phase.HEALED);
         workloads.forEach(Workload::settle);
         awaitHealthy();
-        waiter.advance(HEALED_MS);
+        waiter.advance(mix.healedMs);
         // Faults may have left no majority for the whole plan, and some workloads act only every few seconds.
-        for (long ms = HEALED_MS; ms < MAX_HEALED_MS && !history.hasEnoughSuccesses(); ms += HEALED_MS) {
-            waiter.advance(HEALED_MS);
+        for (long ms = mix.healedMs; ms < MAX_HEALED_MS && !hasEnoughActivity(); ms += mix.healedMs) {
+            waiter.advance(mix.healedMs);
         }
         workloads.forEach(Workload::stop);
         adminProcess.stop();
         watcherProcess.stop();
-        waiter.advance(LAST_CALLS_MS);
+        if (mix == Mix.FAST) {
+            // The history lists all its clients.
+            waiter.until(Invariant.LIVENESS, history::isComplete, () -> "an operation has no outcome");
+        } else {
+            waiter.advance(LAST_CALLS_MS);
+        }
 
         phase(Phase.FINAL_READ);
         workloads.forEach(Workload::check);
         phase(Phase.END);
+    }
+
+    private boolean hasEnoughActivity() {
+        // The final read returns each acknowledged record, which counts as a second operation.
+        return history.hasEnoughSuccesses() && 2 * history.acknowledged() >= MIN_ACTIVITY.operations();
     }
 
     private void awaitHealthy() {

@@ -22,10 +22,11 @@ record Workloads(RecordWorkload records, List<Workload> all) {
 
     /**
      * @param backups null unless the seed takes backups
-     * @param suspendsMoves whether to start no replica move now. A cluster is not healthy while a new replica catches
-     *     up, so continuous moves can keep it from ever being so.
+     * @param admin whose waits for health suspend the moves. A cluster is not healthy while a new replica catches up,
+     *     so continuous moves can keep it from ever being so.
      */
-    static Workloads of(SimulatedCluster cluster, @Nullable BackupLoad backups, BooleanSupplier suspendsMoves) {
+    static Workloads of(SimulatedCluster cluster, @Nullable BackupLoad backups, SimulatedAdmin admin) {
+        BooleanSupplier suspendsMoves = admin::hasWaitedLong;
         Topics topics = topics(cluster);
         RecordWorkload records = new RecordWorkload(cluster, topics, suspendsMoves);
         RetentionWorkload retention =
@@ -35,6 +36,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (cluster.has(Feature.KAFKA)) {
             // It waits for its clients before the other workload stops them.
             all.addFirst(new KafkaWorkload(cluster, records));
+        }
+        if (cluster.has(Feature.RELOCATIONS)) {
+            all.add(new RelocationWorkload(cluster, admin::isWaiting));
         }
         if (cluster.has(Feature.MEMBERSHIP)) {
             all.add(new MembershipWorkload(cluster, suspendsMoves));

@@ -176,7 +176,20 @@ public enum RawWorkload {
             one((process, topics) ->
                     new GroupInspector(process, topics.main(), topics.group().id())),
             null,
-            simulated("inspect", 1, 300, Feature.GROUPS));
+            simulated("inspect", 1, 300, Feature.GROUPS)),
+    RELOCATION_SENDER(
+            one((process, topics) -> new RawSender(process, topics.main(), AckLevel.ALL)),
+            null,
+            simulated("raw-acks-" + AckLevel.ALL.text(), 1, 150, Feature.RELOCATIONS)),
+    /** While one sender waits for a deposed leader, another finds its successor. */
+    LEASE_SENDERS(
+            topics -> Collections.nCopies(2, process -> new RawSender(process, topics.main(), AckLevel.ALL)),
+            null,
+            simulated("raw-acks-" + AckLevel.ALL.text(), 1, 300, Feature.LEASE_READS)),
+    LEASE_READER(
+            one((process, topics) -> new LeaseReader(process, topics.main())),
+            null,
+            simulated("lease-reads", 1, 150, Feature.LEASE_READS));
 
     /** Senders are stopped first, so that their records are read. Senders and members are the clients to crash. */
     enum Role {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * edits after it. {@code -} lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault
  * in the plan that {@link SimulatedMutantsTest} runs, and {@code load:} lists the features of its seeds. Without such a
  * line each seed draws its own faults. Seeds run, beginning with {@code seeds:}, until one shows an invariant violation
- * or an anomaly that {@code violates:} or {@code finds:} names.
+ * or an anomaly that {@code violates:} or {@code finds:} names. {@code load: fast} selects the fast mix.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";

@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("full")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 100;
+    private static final int MAX_FAST_SEEDS = 1_000;
+    private static final List<String> FAST_MIX = List.of("fast");
 
     /** Only JDK types cross to the class loader of a mutant, which has its own copy of the simulator. */
     public static final class Probe implements BiFunction<Long, Map<String, List<String>>, List<String>> {
@@ -35,9 +37,12 @@ class SimulatedMutantsTest {
         /** Runs a seed, and returns its anomalies and the invariant that ended it. */
         @Override
         public List<String> apply(Long seed, Map<String, List<String>> run) {
-            SimulatedOptions options = SimulatedOptions.only(run.getOrDefault("load", List.of()).stream()
-                    .map(name -> Feature.ofText(name).orElseThrow())
-                    .toArray(Feature[]::new));
+            List<String> load = run.getOrDefault("load", List.of());
+            SimulatedOptions options = load.equals(FAST_MIX)
+                    ? SimulatedOptions.FAST
+                    : SimulatedOptions.only(load.stream()
+                            .map(name -> Feature.ofText(name).orElseThrow())
+                            .toArray(Feature[]::new));
             List<String> faults = run.getOrDefault("faults", List.of());
             SimulatedResult result = SimulatedRun.run(
                     seed, faults.isEmpty() ? options : options.withBrokers(3).withPlan(plan(faults)));
@@ -83,7 +88,8 @@ class SimulatedMutantsTest {
             var mutated = (BiFunction<Long, Map<String, List<String>>, List<String>>) loader.newInstance(Probe.class);
             long detecting = Stream.concat(
                             mutant.seeds().stream(),
-                            LongStream.rangeClosed(1, MAX_SEEDS).boxed())
+                            LongStream.rangeClosed(1, mutant.load().equals(FAST_MIX) ? MAX_FAST_SEEDS : MAX_SEEDS)
+                                    .boxed())
                     .filter(seed -> !Collections.disjoint(expected, mutated.apply(seed, run)))
                     .findFirst()
                     .orElseThrow(() -> new AssertionError("No seed detected " + mutant + " as " + expected));

@@ -77,7 +77,9 @@ class PlanTextTest {
             "77 at 30ms for 10ms store-denied-deletes(100) one(1)",
             "78 at 30ms for 10ms flood(5000) all",
             "79 at 30ms for 10ms client-cut one(1)",
-            "80 at 30ms for 10ms forget-connections one(1)");
+            "80 at 30ms for 10ms forget-connections one(1)",
+            "81 at 30ms for 10ms interrupt-copy(learners,cut) all",
+            "82 at 30ms for 10ms lasting-outage minority(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

@@ -61,6 +61,15 @@ class SimulatedRunTest {
     }
 
     @Test
+    void fastMixIsDeterministicAndPasses() {
+        for (long seed = 1; seed <= 20; seed++) {
+            assertEquals(
+                    passing(seed, SimulatedOptions.FAST).traceHash(),
+                    passing(seed, SimulatedOptions.FAST).traceHash());
+        }
+    }
+
+    @Test
     void overloadIsDeterministicAndPasses() {
         SimulatedOptions options = SimulatedOptions.only(Feature.OVERLOAD, Feature.WORKER_PAUSES);
         assertEquals(passing(1, options).traceHash(), passing(1, options).traceHash());
