@@ -186,8 +186,36 @@ class ReadTest {
         ResultCaptor<ReadOutcome> inFlight = fixture.read(0);
         fixture.group.mayServeReads(false);
         fixture.runColdReads();
-        assertEquals(ErrorReason.NO_LEADER, failure(inFlight).reason());
-        assertEquals(ErrorReason.NO_LEADER, failure(fixture.read(0)).reason());
+        ResultCaptor<ReadOutcome> later = fixture.read(0);
+        fixture.runColdReads();
+        assertFalse(inFlight.isDone() || later.isDone());
+
+        fixture.clock.advanceMs(5_000);
+        fixture.group.tick(fixture.clock);
+
+        assertEquals(ErrorReason.QUORUM_LOST, failure(inFlight).reason());
+        assertEquals(ErrorReason.QUORUM_LOST, failure(later).reason());
+    }
+
+    @Test
+    void leaderWithoutALeaseServesEachReadThatAMajorityConfirms() {
+        fixture.group.leadReady(1);
+        append("a");
+        fixture.group.commitAll();
+        fixture.group.storeTo(2);
+        append("uncommitted");
+        fixture.group.mayServeReads(false);
+        fixture.group.confirmsReads(true);
+        ResultCaptor<ReadOutcome> confirmed = fixture.read(0);
+        fixture.group.confirmsReads(false);
+        ResultCaptor<ReadOutcome> unconfirmed = fixture.read(0);
+
+        fixture.runColdReads();
+
+        assertEquals(List.of(0L), baseOffsets(found(confirmed)));
+        assertFalse(unconfirmed.isDone());
+        fixture.group.follow(2, 3);
+        assertEquals(ErrorReason.NOT_LEADER, failure(unconfirmed).reason());
     }
 
     @Test

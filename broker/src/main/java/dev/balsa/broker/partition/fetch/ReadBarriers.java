@@ -22,6 +22,9 @@ final class ReadBarriers {
     private static final long RETRY_MS = 100;
     private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** By default, a leader that gets no response for this long has stepped down. */
+    private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final class Barrier implements ReadCallback {
         private final long deadlineNanos;
         private final Runnable passed;
@@ -81,9 +84,17 @@ final class ReadBarriers {
         return waiting.size();
     }
 
-    /** The caller has checked that this replica may serve reads. */
+    /** The caller has checked that this replica leads, and has applied an entry of its term. */
     void await(long deadlineNanos, Runnable passed, Consumer<Failure> failed) {
-        Barrier barrier = new Barrier(deadlineNanos, group.status().lastIndex(), passed, failed);
+        begin(new Barrier(deadlineNanos, group.status().lastIndex(), passed, failed));
+    }
+
+    /** Like {@link #await}, but waits for no uncommitted entry. It takes the place of a lease for one read. */
+    void confirmLeader(Runnable passed, Consumer<Failure> failed) {
+        begin(new Barrier(clock.nanos() + CONFIRMATION_NANOS, /* appendedIndex= */ 0, passed, failed));
+    }
+
+    private void begin(Barrier barrier) {
         waiting.add(barrier);
         group.readIndex(barrier);
     }

@@ -291,6 +291,15 @@ public final class ReadPath {
     // Requests
 
     public void read(ReadRequest request) {
+        if (lacksLease()) {
+            whenReadable(() -> read(request, /* isConfirmed= */ true), failure -> fail(request, failure));
+        } else {
+            read(request, /* isConfirmed= */ false);
+        }
+    }
+
+    /** @param isConfirmed whether a majority has confirmed this leader since the request came, so it needs no lease */
+    private void read(ReadRequest request, boolean isConfirmed) {
         if (request.preference().allowsFollower()) {
             followers.onRead(clock.nanos());
         }
@@ -312,7 +321,7 @@ public final class ReadPath {
             if (!entries.isEmpty()) {
                 complete(request, StoredEntries.of(entries));
             } else if (isCompacted(request) || request.offset() < log.storedOffset()) {
-                readCold(request);
+                readCold(request, isConfirmed);
             } else {
                 LOG.error(
                         "offset {} of {} is committed, but neither in memory nor in segments",
@@ -335,7 +344,7 @@ public final class ReadPath {
     }
 
     public void awaitBarrier(long deadlineNanos, Runnable passed, Consumer<Failure> failed) {
-        Failure rejection = checkReadable();
+        Failure rejection = checkLeader();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
         } else if (hasTooManyWaiters()) {
@@ -346,13 +355,10 @@ public final class ReadPath {
     }
 
     public void bounds(Consumer<OffsetBounds> found, Consumer<Failure> failed) {
-        Failure rejection = checkReadable();
-        if (rejection != null) {
-            Callbacks.complete(failed, rejection);
-        } else {
-            Callbacks.complete(
-                    found, new OffsetBounds(startOffset(), highWatermark, lastStableOffset(), leadership.term()));
-        }
+        whenReadable(
+                () -> Callbacks.complete(
+                        found, new OffsetBounds(startOffset(), highWatermark, lastStableOffset(), leadership.term())),
+                failed);
     }
 
     public void openTransactions(Consumer<List<OpenTransaction>> found, Consumer<Failure> failed) {
@@ -366,11 +372,15 @@ public final class ReadPath {
             Consumer<ProducerListing.Listed> found,
             Consumer<Failure> failed) {
         boolean follows = !leadership.isLeader() && leadership.leaderId() != LeaderAndEpoch.UNKNOWN_ID;
-        Failure rejection = allowsFollower && follows ? null : checkReadable();
-        if (rejection != null) {
-            Callbacks.complete(failed, rejection);
-            return;
+        if (allowsFollower && follows) {
+            listProducers(store, maxIdle, found, failed);
+        } else {
+            whenReadable(() -> listProducers(store, maxIdle, found, failed), failed);
         }
+    }
+
+    private void listProducers(
+            PartitionStateStore store, int maxIdle, Consumer<ProducerListing.Listed> found, Consumer<Failure> failed) {
         ProducerListing listing = state.producers().list(maxIdle);
         if (listing.needsStore()) {
             inBackground(
@@ -386,7 +396,7 @@ public final class ReadPath {
     /** Returns the error that prevents deleting records before this offset, or null. */
     @Nullable
     public Failure checkDeletable(long beforeOffset) {
-        Failure rejection = checkReadable();
+        Failure rejection = lacksLease() ? leadership.withoutLease() : checkLeader();
         if (rejection != null) {
             return rejection;
         }
@@ -491,7 +501,7 @@ public final class ReadPath {
         }
     }
 
-    private void readCold(ReadRequest request) {
+    private void readCold(ReadRequest request, boolean isConfirmed) {
         int scanBytes = scanBytes(request);
         long compactedOffset = log.compacted().endOffset();
         inBackground(
@@ -500,7 +510,7 @@ public final class ReadPath {
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
-                            onColdRead(request, entries, compactedOffset);
+                            onColdRead(request, entries, compactedOffset, isConfirmed);
                             if (isLarge) {
                                 coldReads.largeReads().end();
                             }
@@ -540,11 +550,11 @@ public final class ReadPath {
     }
 
     /** Checks again, because the process may have been paused during the read. */
-    private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset) {
+    private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset, boolean isConfirmed) {
         Failure rejection = checkReadable(request);
         if (rejection != null) {
             fail(request, rejection);
-        } else if (wasCompactedSince(request, compactedOffset)) {
+        } else if (wasCompactedSince(request, compactedOffset) || (!isConfirmed && lacksLease())) {
             entries.close();
             read(request);
         } else if (entries.list().isEmpty()) {
@@ -694,7 +704,7 @@ public final class ReadPath {
         boolean servesAsFollower = request.preference().allowsFollower()
                 && (isInRange || awaitsCommit(request.offset()))
                 && mayServeAsFollower();
-        Failure rejection = servesAsFollower ? null : checkReadable();
+        Failure rejection = servesAsFollower ? null : checkLeader();
         if (rejection != null) {
             return rejection;
         }
@@ -721,14 +731,34 @@ public final class ReadPath {
                 && followers.isCurrent(appliedIndex, clock.nanos());
     }
 
-    /** Returns the error that currently prevents reads, or null. */
-    @Nullable
-    Failure checkReadable() {
+    /**
+     * Runs a read at once if this leader has a lease, and otherwise after a ReadIndex round. While responses take as
+     * long as a lease lasts, as on a busy machine, a leader keeps its majority but never has a lease.
+     */
+    void whenReadable(Runnable read, Consumer<Failure> failed) {
+        Failure rejection = checkLeader();
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
+        } else if (!lacksLease()) {
+            read.run();
+        } else if (hasTooManyWaiters()) {
+            Callbacks.complete(failed, tooManyWaiters());
+        } else {
+            barriers.confirmLeader(read, failed);
+        }
+    }
+
+    private boolean lacksLease() {
+        return hasAppliedOwnTerm() && !group.mayServeReads(clock.nanos());
+    }
+
+    /** Returns the error that prevents reads even with a lease, or null. */
+    private @Nullable Failure checkLeader() {
         if (!leadership.isLeader()) {
             return leadership.notLeader();
         }
         // A leader may miss acknowledged writes until it has applied an entry of its own term.
-        return hasAppliedOwnTerm() && group.mayServeReads(clock.nanos()) ? null : leadership.notYetReady();
+        return hasAppliedOwnTerm() ? null : leadership.notYetReady();
     }
 
     private static void fail(ReadRequest request, Failure failure) {

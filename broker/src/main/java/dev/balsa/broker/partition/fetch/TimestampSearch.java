@@ -58,11 +58,14 @@ final class TimestampSearch {
     }
 
     void start() {
-        Failure rejection = ++attempts > MAX_SEARCHES ? ReadPath.tooManyColdReads() : reads.checkReadable();
-        if (rejection != null) {
-            Callbacks.complete(query.failed(), rejection);
-            return;
+        if (++attempts > MAX_SEARCHES) {
+            Callbacks.complete(query.failed(), ReadPath.tooManyColdReads());
+        } else {
+            reads.whenReadable(this::search, query.failed());
         }
+    }
+
+    private void search() {
         long startOffset = Math.max(fromOffset, reads.startOffset());
         TimestampScan scan = query.isolation() == Isolation.READ_COMMITTED
                 ? new TimestampScan(
