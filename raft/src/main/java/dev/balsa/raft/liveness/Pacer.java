@@ -34,14 +34,14 @@ final class Pacer {
     private static final int PERMIT_TICKS = 10;
 
     /** The groups of one priority. */
-    private static final class Lane {
+    private static final class Rank {
         final SequencedSet<GroupLiveness> queue = new LinkedHashSet<>();
         int heldPermits;
     }
 
-    private record Permit(Lane lane, long grantedTick) {}
+    private record Permit(Rank rank, long grantedTick) {}
 
-    private final Map<Priority, Lane> lanes = new EnumMap<>(Priority.class);
+    private final Map<Priority, Rank> ranks = new EnumMap<>(Priority.class);
 
     /** Oldest first. */
     private final SequencedMap<GroupLiveness, Permit> permits = new LinkedHashMap<>();
@@ -56,7 +56,7 @@ final class Pacer {
         this.window = maxPermits;
         // A group may queue again when it gets its permit, which must not change the map while it is iterated.
         for (Priority priority : Priority.values()) {
-            lanes.put(priority, new Lane());
+            ranks.put(priority, new Rank());
         }
     }
 
@@ -66,10 +66,10 @@ final class Pacer {
 
     /** Grants a permit at once, if no group waits and one is free, or if it is within the share of this priority. */
     boolean tryBegin(GroupLiveness group, Priority priority, long tick) {
-        Lane lane = lane(priority);
-        boolean hasRoom = (queued == 0 && permits.size() < window) || (lane.queue.isEmpty() && unusedShare(lane) > 0);
+        Rank rank = rank(priority);
+        boolean hasRoom = (queued == 0 && permits.size() < window) || (rank.queue.isEmpty() && unusedShare(rank) > 0);
         if (hasRoom) {
-            begin(group, lane, tick);
+            begin(group, rank, tick);
         }
         return hasRoom;
     }
@@ -79,14 +79,14 @@ final class Pacer {
         if (group.queuedAs == null || priority.compareTo(group.queuedAs) < 0) {
             dequeue(group);
             group.queuedAs = priority;
-            lane(priority).queue.add(group);
+            rank(priority).queue.add(group);
             queued++;
         }
     }
 
     void dequeue(GroupLiveness group) {
         if (group.queuedAs != null) {
-            lane(group.queuedAs).queue.remove(group);
+            rank(group.queuedAs).queue.remove(group);
             group.queuedAs = null;
             queued--;
         }
@@ -102,7 +102,7 @@ final class Pacer {
     void cancel(GroupLiveness group) {
         Permit permit = permits.remove(group);
         if (permit != null) {
-            permit.lane().heldPermits--;
+            permit.rank().heldPermits--;
             group.hasPermit = false;
         }
     }
@@ -110,8 +110,8 @@ final class Pacer {
     void onTick(long tick) {
         expire(tick);
         int budget = MAX_STARTS_PER_TICK;
-        for (Map.Entry<Priority, Lane> entry : lanes.entrySet()) {
-            Lane lane = entry.getValue();
+        for (Map.Entry<Priority, Rank> entry : ranks.entrySet()) {
+            Rank rank = entry.getValue();
             int limit = switch (entry.getKey()) {
                 case IMMEDIATE -> Integer.MAX_VALUE;
                 case WRITERS, CLIENTS -> CLIENT_FACTOR * window;
@@ -121,25 +121,25 @@ final class Pacer {
             // The designated replicas of the same groups go first to last on another broker. In the same order, the
             // two would campaign for the same groups at the same time and split every vote.
             boolean isReversed = entry.getKey() == Priority.NORMAL || entry.getKey() == Priority.STANDBY;
-            int share = unusedShare(lane);
-            for (; !lane.queue.isEmpty() && (share > 0 || (budget > 0 && permits.size() < limit)); share--, budget--) {
-                GroupLiveness group = isReversed ? lane.queue.getLast() : lane.queue.getFirst();
+            int share = unusedShare(rank);
+            for (; !rank.queue.isEmpty() && (share > 0 || (budget > 0 && permits.size() < limit)); share--, budget--) {
+                GroupLiveness group = isReversed ? rank.queue.getLast() : rank.queue.getFirst();
                 dequeue(group);
-                begin(group, lane, tick);
+                begin(group, rank, tick);
                 group.onPermit();
             }
         }
     }
 
-    private int unusedShare(Lane lane) {
-        return Math.ceilDiv(window, SHARE_DIVISOR) - lane.heldPermits;
+    private int unusedShare(Rank rank) {
+        return Math.ceilDiv(window, SHARE_DIVISOR) - rank.heldPermits;
     }
 
-    private void begin(GroupLiveness group, Lane lane, long tick) {
+    private void begin(GroupLiveness group, Rank rank, long tick) {
         cancel(group);
         group.hasPermit = true;
-        lane.heldPermits++;
-        permits.put(group, new Permit(lane, tick));
+        rank.heldPermits++;
+        permits.put(group, new Permit(rank, tick));
     }
 
     private void expire(long tick) {
@@ -154,7 +154,7 @@ final class Pacer {
         }
     }
 
-    private Lane lane(Priority priority) {
-        return Objects.requireNonNull(lanes.get(priority));
+    private Rank rank(Priority priority) {
+        return Objects.requireNonNull(ranks.get(priority));
     }
 }
