@@ -35,6 +35,7 @@ import dev.balsa.broker.partition.state.PartitionState;
 import dev.balsa.broker.partition.state.PartitionStateSaver;
 import dev.balsa.broker.partition.state.ProducerListing;
 import dev.balsa.broker.partition.state.SavedState;
+import dev.balsa.broker.partition.state.StateLoss;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
@@ -88,6 +89,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final RecordDeletion deletion;
     private final ReplicaContext context;
     private final List<ReplicaComponent> components;
+    private final IncompleteState incomplete;
     private final RemoteRecords remote;
     private final PartitionSnapshots snapshots;
     private final ReplicaRecovery recovery;
@@ -109,7 +111,8 @@ public final class PartitionReplica implements TransactionParticipant {
             PartitionDependencies dependencies,
             PartitionState state,
             PartitionBudgets budgets,
-            Set<RaftGroupId> withOpenTransactions) {
+            Set<RaftGroupId> withOpenTransactions,
+            Set<RaftGroupId> withPendingLoss) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
         this.log = log;
@@ -159,8 +162,10 @@ public final class PartitionReplica implements TransactionParticipant {
                 state,
                 dependencies.cleaner(),
                 dependencies.retention().policies().apply(group.id()));
+        this.incomplete = new IncompleteState(context, withPendingLoss);
         this.components = Stream.concat(
-                        Stream.of(new ReplicaHousekeeping(context, compaction, remote)), ofFeatures.stream())
+                        Stream.of(new ReplicaHousekeeping(context, compaction, remote), incomplete),
+                        ofFeatures.stream())
                 .toList();
         this.snapshots = new PartitionSnapshots(
                 group.id(),
@@ -169,6 +174,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.states(),
                 saver,
                 compaction,
+                incomplete::awaitsSuccessor,
                 dependencies.branches());
         this.recovery = new ReplicaRecovery(group, log, state, saver, older -> {
             compaction.abandonFetch();
@@ -191,6 +197,19 @@ public final class PartitionReplica implements TransactionParticipant {
 
     public ReplicaRecovery recovery() {
         return recovery;
+    }
+
+    /** What the state of this running replica lacks. May be stale. */
+    public StateLoss stateLoss() {
+        return incomplete.loss();
+    }
+
+    /** As {@link PartitionState#acceptLoss}. */
+    public void acceptStateLoss(StateLoss compared) {
+        group.execute(() -> {
+            state.acceptLoss(compared);
+            publish();
+        });
     }
 
     /** Whether a write of the state is in flight. */

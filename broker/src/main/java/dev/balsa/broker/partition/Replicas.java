@@ -28,6 +28,7 @@ public final class Replicas {
     private final ConcurrentSkipListMap<RaftGroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
     private final ConcurrentHashMap<PartitionId, PartitionReplica> byPartition = new ConcurrentHashMap<>();
     private final Set<RaftGroupId> withOpenTransactions = new ConcurrentSkipListSet<>();
+    private final Set<RaftGroupId> withPendingLoss = new ConcurrentSkipListSet<>();
 
     public Replicas(RaftHost host, PartitionDependencies dependencies, PartitionBudgets budgets) {
         this.host = host;
@@ -53,8 +54,8 @@ public final class Replicas {
         log.retainFrom(dependencies.states().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(dependencies.retention().clock()), appliedIndex, handle -> {
-            PartitionReplica replica =
-                    new PartitionReplica(handle, log, settings, dependencies, state, budgets, withOpenTransactions);
+            PartitionReplica replica = new PartitionReplica(
+                    handle, log, settings, dependencies, state, budgets, withOpenTransactions, withPendingLoss);
             holder.replica = replica;
             return replica.listener();
         });
@@ -115,9 +116,16 @@ public final class Replicas {
 
     /** Returns the replicas that have an open transaction, ordered by group id. Does not visit the others. */
     public List<PartitionReplica> withOpenTransactions() {
-        return withOpenTransactions.stream()
-                .flatMap(group -> Stream.ofNullable(find(group)))
-                .toList();
+        return running(withOpenTransactions);
+    }
+
+    /** As {@link #withOpenTransactions}, for the replicas with a pending {@link PartitionReplica#stateLoss}. */
+    public List<PartitionReplica> withPendingLoss() {
+        return running(withPendingLoss);
+    }
+
+    private List<PartitionReplica> running(Set<RaftGroupId> groups) {
+        return groups.stream().flatMap(group -> Stream.ofNullable(find(group))).toList();
     }
 
     /** Captures the replica, which can only be constructed inside the host's start callback. */

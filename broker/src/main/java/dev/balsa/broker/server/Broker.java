@@ -278,6 +278,7 @@ public final class Broker implements AutoCloseable {
     private void tick() {
         control.load.tick();
         control.disk.poll();
+        control.rebuilds.poll();
         control.conditions.tick();
         control.session.tick();
         boolean ready = isReady();

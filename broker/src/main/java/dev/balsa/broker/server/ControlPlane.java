@@ -16,12 +16,15 @@ import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.cluster.health.LoadMonitor;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
+import dev.balsa.broker.cluster.health.StateLossHealth;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.replica.RebuildPeers;
+import dev.balsa.broker.cluster.replica.RebuildTrigger;
 import dev.balsa.broker.cluster.replica.RepairPeers;
+import dev.balsa.broker.cluster.replica.ReplicaSurvey;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.metrics.ConditionMetrics;
@@ -53,6 +56,7 @@ final class ControlPlane {
     final PeerConnections peers;
     final ControllerPeers controller;
     final DiskMonitor disk;
+    final RebuildTrigger rebuilds;
     final ClientMemory memory;
     final FetchSessions fetchSessions;
     final ConnectionBudget connections;
@@ -100,6 +104,14 @@ final class ControlPlane {
                 clock,
                 storage::stateFailure,
                 context.fatal());
+        rebuilds = new RebuildTrigger(
+                replication.host,
+                machines.replicas,
+                storage.logs(),
+                new ReplicaSurvey(identity.brokerId(), peers.control),
+                machines.halts,
+                clock);
+        context.monitors().healthChecks.add(new StateLossHealth(rebuilds));
 
         BrokerPlatform platform = context.dependencies().platform();
         memory = ClientMemory.forMemory(context.heap(), platform.directMemoryBytes());
@@ -220,6 +232,7 @@ final class ControlPlane {
         load.serve(peers.handlers);
         HealthPeers.serve(peers.handlers, inspector);
         RebuildPeers.serve(peers.handlers, replication.host);
+        ReplicaSurvey.serve(peers.handlers, replication.host, machines.replicas);
         RecoveryPeers.serve(peers.handlers, localRecovery, detector.startId());
         RepairPeers.serve(peers.handlers, storage.logs());
     }

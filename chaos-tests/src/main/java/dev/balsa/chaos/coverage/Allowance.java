@@ -103,12 +103,6 @@ public enum Allowance implements Counter {
             "A dead-letter record can be written more than once.",
             "The copy and its confirmation go to two logs, and the leader can fail between them."),
 
-    /** A queue's totals are too low, after a replica has lost the state from before its oldest segment. */
-    RESTARTED_TOTALS(
-            Kind.ORDINARY,
-            "The totals of a queue can be too low",
-            "The entries from which the replica could count again have been deleted."),
-
     /** A record disappears up to 2 s before it is due. */
     EXPIRY_WITHIN_TOLERANCE(
             Kind.ORDINARY,
@@ -126,12 +120,6 @@ public enum Allowance implements Counter {
             Kind.ORDINARY,
             "a compacted partition may lack the records that compaction removes",
             "The original and the restored partition compact independently, as their options ask."),
-
-    /** The operator replaces the disk of a broker whose corrupt range no peer can supply. */
-    UNREPAIRABLE_RANGE(
-            Kind.ORDINARY,
-            "if it has to replay corrupt entries that the other replicas have deleted",
-            "No replica has the entries any more."),
 
     /** A start on a full disk fails if the broker is new, or if the disk was filled after a power cut. */
     START_NEEDS_SPACE(

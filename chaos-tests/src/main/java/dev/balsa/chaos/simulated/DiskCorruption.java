@@ -5,14 +5,12 @@ import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.Node;
-import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.PlannedFault;
-import dev.balsa.log.PartitionLog;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.ControlKinds;
 import dev.balsa.log.entry.ControlPayload;
@@ -31,7 +29,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -44,10 +41,10 @@ import org.jspecify.annotations.Nullable;
 final class DiskCorruption {
     private static final int HEADER_BYTES = 128;
     private static final double LOST_TERMS_PROBABILITY = 0.5;
+    private static final double LOST_STATE_PROBABILITY = 0.5;
     private static final long CHECKPOINT_US = 500_000;
     private static final long ROLL_US = 500_000;
     private static final long POLL_US = 50_000;
-    private static final long ADVICE_INTERVAL_US = 3_000_000;
 
     /** Most faults spare the journal, since the replacement of the disk would hide all other corruption. */
     private enum Files {
@@ -94,6 +91,7 @@ final class DiskCorruption {
 
     void run(PlannedFault planned, SimulatedMachine machine, Runnable done) {
         corrupted = machine;
+        machine.expectRebuilds();
         Runnable over = () -> {
             corrupted = null;
             done.run();
@@ -105,7 +103,6 @@ final class DiskCorruption {
             machine.requestCheckpoints();
             world.queue().in(CHECKPOINT_US, () -> {
                 loseTerms(machine, random);
-                watchHealthAdvice(machine);
                 awaitRepair(
                         machine, () -> lead(machine, replicas(machine), () -> rebuildAnother(machine, random, over)));
             });
@@ -212,7 +209,9 @@ final class DiskCorruption {
             world.coverage().count(Coverage.Event.CORRUPTIONS_WHILE_RUNNING);
             corrupt(machine, pick(closed, times, random), planned.fault(), random);
         } else {
+            List<RaftGroupId> partitions = replicatedPartitions(machine);
             supervisor.stop(machine.id(), SimulatedMachine::kill);
+            loseState(machine, partitions, world.random("state-" + planned.id()));
             List<Files> present = Arrays.stream(Files.values())
                     .filter(kind -> !files(machine, kind).isEmpty())
                     .toList();
@@ -231,8 +230,40 @@ final class DiskCorruption {
             }
             supervisor.release(machine.id());
             awaitRepair(machine, done);
-            watchHealthAdvice(machine);
         });
+    }
+
+    /** Returns the user partitions whose other voters are a majority without this broker's. */
+    private static List<RaftGroupId> replicatedPartitions(SimulatedMachine machine) {
+        Broker broker = broker(machine);
+        return machine.runningReplicas().stream()
+                .filter(group -> broker != null && broker.replicas().find(group.id()) != null)
+                .filter(group -> group.status().configuration().voters().size() > 2)
+                .map(RaftGroup::id)
+                .toList();
+    }
+
+    /**
+     * Sometimes deletes the state database, so that the replicas have to replay their corrupt segments, and with it the
+     * snapshot files of some partitions.
+     */
+    private void loseState(SimulatedMachine machine, List<RaftGroupId> partitions, Randomness random) {
+        if (!random.chance(LOST_STATE_PROBABILITY)) {
+            return;
+        }
+        machine.deleteState();
+        CrashFs disk = machine.disk();
+        try {
+            for (RaftGroupId group : partitions) {
+                Path snapshot = Path.of(SimulatedMachine.DATA + "/snapshots/" + group.value() + ".snapshot");
+                if (random.chance(LOST_STATE_PROBABILITY) && disk.exists(snapshot)) {
+                    disk.loseEnd(snapshot, 0);
+                    world.trace().record(machine.host(), "disk", 0, "loses the state of " + group);
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static List<Path> files(SimulatedMachine machine, Files kind) {
@@ -316,43 +347,6 @@ final class DiskCorruption {
         }
         replaceDisk(machine, reason);
         return true;
-    }
-
-    /** Follows the message of DISK_CORRUPT, but only in the one case in which the broker cannot repair itself. */
-    private void watchHealthAdvice(SimulatedMachine machine) {
-        world.queue().in(ADVICE_INTERVAL_US, () -> {
-            if (!machine.equals(corrupted)) {
-                return;
-            }
-            boolean isStuck =
-                    machine.runningReplicas().stream().anyMatch(replica -> needsDeletedEntries(machine, replica));
-            if (world.coverage().allows(Allowance.UNREPAIRABLE_RANGE, isStuck)) {
-                replaceDisk(machine, "the other replicas have deleted the entries");
-            } else {
-                watchHealthAdvice(machine);
-            }
-        });
-    }
-
-    private boolean needsDeletedEntries(SimulatedMachine machine, RaftGroup group) {
-        PartitionReplica replica =
-                Objects.requireNonNull(broker(machine)).replicas().find(group.id());
-        List<SimulatedMachine> others =
-                machines.stream().filter(other -> !other.equals(machine)).toList();
-        return replica != null
-                && others.stream().noneMatch(other -> other.runningReplicas().isEmpty())
-                && ((PartitionLog) group.log())
-                        .corruption().stream()
-                                .filter(range ->
-                                        range.lastIndex() >= Math.max(range.firstIndex(), replica.appliedIndex() + 1))
-                                .anyMatch(range -> others.stream()
-                                        .flatMap(other -> other.runningReplicas().stream())
-                                        .filter(peer -> peer.id().equals(group.id()))
-                                        .allMatch(peer -> ((PartitionLog) peer.log())
-                                                        .snapshotMetadata()
-                                                        .id()
-                                                        .index()
-                                                >= range.firstIndex()));
     }
 
     private void replaceDisk(SimulatedMachine machine, String reason) {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.cluster.replica.RebuildTrigger;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.frontend.BrokerApi;
@@ -137,6 +138,7 @@ final class SimulatedMachine {
 
     private @Nullable String fatal;
     private ReplicaHalts halts = new ReplicaHalts();
+    private boolean hasLostData;
     private boolean mayHalt;
 
     /** Set from the moment at which the process handles SIGTERM. */
@@ -460,7 +462,7 @@ final class SimulatedMachine {
                 seeds,
                 objectStore,
                 electionListener,
-                halts::onHalted,
+                this::onHalted,
                 featureLevels,
                 limits);
         platform = runsOn;
@@ -798,6 +800,21 @@ final class SimulatedMachine {
                 && !disk.list(QUARANTINE).isEmpty()) {
             throw Invariant.NO_FALSE_ROLLBACK.violation("broker " + id + " quarantined an intact data directory");
         }
+    }
+
+    private void onHalted(Halt halt) {
+        if (hasLostData && halt.reason().contains(RebuildTrigger.LOST_STATE)) {
+            world.coverage().count(Coverage.Event.HALTS_FOR_LOST_STATE);
+        } else if (hasLostData && halt.reason().contains(RebuildTrigger.DELETED_ENTRIES)) {
+            world.coverage().count(Coverage.Event.HALTS_FOR_DELETED_ENTRIES);
+        } else {
+            halts.onHalted(halt);
+        }
+    }
+
+    /** From now on, a replica may halt in order to be rebuilt, because it lacks its state or entries. */
+    void expectRebuilds() {
+        hasLostData = true;
     }
 
     /** Returns the halts of the latest process. */

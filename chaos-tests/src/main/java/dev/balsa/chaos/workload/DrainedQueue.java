@@ -18,7 +18,6 @@ import java.util.stream.Collectors;
 /** A queue without a backlog, with its topic and dead letters, and the rules for how its records have ended. */
 final class DrainedQueue {
     private static final String HEADER_PREFIX = "__dlq.errors.";
-    private static final String TOO_LOW = " (too low)";
 
     private final QueueSpec queue;
     private final QueueCounts counts;
@@ -272,15 +271,9 @@ final class DrainedQueue {
                 && one.getValue().equals(other.getValue());
     }
 
-    /** Whether a violation is about a total that is too low. */
-    static boolean isLowTotal(String violation) {
-        return violation.endsWith(TOO_LOW);
-    }
-
     private static void expect(List<String> wrong, String name, long count, long min, long max) {
         if (count < min || count > max) {
-            wrong.add("wrong total: " + count + " records are " + name + ", not " + min + " to " + max
-                    + (count < min ? TOO_LOW : ""));
+            wrong.add("wrong total: " + count + " records are " + name + ", not " + min + " to " + max);
         }
     }
 

@@ -41,7 +41,6 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
     private List<String> violations(QueueLedger ledger, DrainedQueue drained) {
         if (!load.coverage.allows(Allowance.QUEUE_BEFORE_ROLLBACK, !load.firstNewOffsets.isEmpty())) {
             List<String> wrong = drained.violations(ledger.attempts());
-            wrong.removeIf(violation -> DrainedQueue.isLowTotal(violation) && load.allowsLowTotals());
             if (load.isConcurrent()) {
                 wrong.addAll(drained.innocentDeadLetters(ledger.attempts()));
             }

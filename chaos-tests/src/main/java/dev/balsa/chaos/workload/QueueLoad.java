@@ -1,9 +1,7 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
-import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
@@ -320,12 +318,6 @@ public final class QueueLoad {
         return ledger.attempts().stream()
                 .filter(attempt -> !jobs.rollbacks().overlaps(attempt.invokedMs, attempt.confirmedMs()))
                 .toList();
-    }
-
-    /** Returns whether totals may be too low, and counts the allowance. Call it only if one is. */
-    boolean allowsLowTotals() {
-        return coverage.allows(
-                Allowance.RESTARTED_TOTALS, coverage.get(new Reached(RareBranch.PARTITION_STATE_LOST)) > 0);
     }
 
     /** Records a consumer's own observation, unless a rollback may explain it. */

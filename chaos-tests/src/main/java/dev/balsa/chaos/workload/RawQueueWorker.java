@@ -67,8 +67,7 @@ final class RawQueueWorker extends RawQueueConsumer {
                 response -> {
                     Queue state = response.getQueues(0);
                     if (state.getUnavailablePartitions() == 0
-                            && state.getCounts().getAccepted() < accepted
-                            && !load.allowsLowTotals()) {
+                            && state.getCounts().getAccepted() < accepted) {
                         report("wrong total: " + state.getCounts().getAccepted() + " records are accepted after "
                                 + accepted + " confirmations");
                     }

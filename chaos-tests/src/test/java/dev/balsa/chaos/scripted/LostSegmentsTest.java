@@ -130,10 +130,10 @@ class LostSegmentsTest {
     }
 
     @Test
-    void replicaThatHasNotSavedItsStateReportsTheLossItself() throws IOException {
+    void replicaThatHasNotSavedItsStateIsRebuilt() throws IOException {
+        cluster.broker(3).expectHalts();
         loseOldestSegment(3);
 
-        followAdvice(3, "and with them the records before offset 1");
         assertCompleteAt(3, RECORDS);
     }
 

@@ -258,15 +258,13 @@ class QueueDurabilityTest {
     }
 
     @Test
-    void aReplicaWithoutItsStateIsRepairedByAReassignment() throws IOException {
+    void aReplicaWithoutItsStateIsRebuilt() throws IOException {
         consumePartly(COMPACTED, 3);
         deleteShareEntries();
+        cluster.broker(3).expectHalts();
         topic.restartWithoutStateAndSnapshots(3);
-        cluster.await("the loss is reported", this::reportsLoss);
 
-        cluster.via(1).reassign("jobs", 0, List.of(1, 2));
-        cluster.await("the old replica is deleted", () -> !cluster.broker(3).hasFile("topics/jobs-0"));
-        cluster.via(1).reassign("jobs", 0, List.of(3, 1, 2));
+        cluster.awaitHealthy();
         topic.moveLeaderTo(3);
         assertContinues();
     }

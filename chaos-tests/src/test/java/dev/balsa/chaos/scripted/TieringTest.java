@@ -11,8 +11,6 @@ import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -204,13 +202,14 @@ class TieringTest {
         TieredTopic topic = start(3, NOTHING_LOCAL);
         topic.fillTo(3);
         topic.awaitLocalStart(2);
+        topic.alter(Map.of("local.retention.bytes", "-2"));
+        // Without broker 3, the replica is not rebuilt.
+        cluster.kill(3);
         topic.restartWithoutStateAndSnapshots(1);
         cluster.eventually(() -> assertTrue(
                 ReplicaTiering.of(topic.replica(1)).corruptObject().toString().contains("has lost its state")));
         // Broker 1 has to lead, since only it and broker 2 have the last record. It then yields.
-        topic.alter(Map.of("local.retention.bytes", "-2"));
-        topic.moveLeaderTo(2);
-        cluster.kill(3);
+        cluster.eventually(() -> assertEquals(2, topic.leader()));
         topic.fillTo(4);
         cluster.kill(2);
         cluster.start(3);
@@ -259,13 +258,7 @@ class TieringTest {
 
     private static void copySnapshotFiles(ScriptedBroker from, ScriptedBroker to) throws IOException {
         for (String name : from.disk().list(from.path("snapshots"))) {
-            Path file = from.path("snapshots/" + name);
-            if (to.disk().exists(file)) {
-                to.disk().delete(file);
-            }
-            try (var copy = to.disk().create(file)) {
-                copy.write(ByteBuffer.wrap(from.disk().content(file)), 0);
-            }
+            to.copyFrom(from, "snapshots/" + name);
         }
     }
 

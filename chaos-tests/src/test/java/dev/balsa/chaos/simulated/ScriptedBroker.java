@@ -10,6 +10,8 @@ import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -265,6 +267,17 @@ public final class ScriptedBroker {
     private void requireStopped() {
         if (isRunning()) {
             throw new IllegalStateException("Broker " + id() + " is running; kill it first");
+        }
+    }
+
+    /** Replaces a file of this stopped broker's data directory with that of another broker. */
+    public void copyFrom(ScriptedBroker other, String relative) throws IOException {
+        Path file = path(relative);
+        if (disk().exists(file)) {
+            disk().delete(file);
+        }
+        try (var copy = disk().create(file)) {
+            copy.write(ByteBuffer.wrap(other.disk().content(file)), 0);
         }
     }
 }

@@ -575,7 +575,8 @@ final class LeaderRole implements RoleState {
                 membership.isCaughtUp(peer),
                 peer.state() == PeerProgress.State.SNAPSHOT,
                 peer.state() == PeerProgress.State.REPLICATE,
-                !peer.disk().shouldNotLead());
+                !peer.disk().shouldNotLead(),
+                !peer.disk().isFull() && !peer.disk().isCorrupt());
     }
 
     // ---- reads and transfer -------------------------------------------------------------------------------------

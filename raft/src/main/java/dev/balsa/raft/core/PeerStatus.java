@@ -12,6 +12,7 @@ import dev.balsa.raft.ReplicaId;
  * @param isInstallingSnapshot the leader is sending it a snapshot
  * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
  * @param mayLead its disk is neither full, corrupt nor slow
+ * @param hasUsableDisk its disk is neither full nor corrupt, although it may be slow
  */
 public record PeerStatus(
         ReplicaId replica,
@@ -21,7 +22,8 @@ public record PeerStatus(
         boolean isCaughtUp,
         boolean isInstallingSnapshot,
         boolean isReplicating,
-        boolean mayLead) {
+        boolean mayLead,
+        boolean hasUsableDisk) {
     public enum MemberType {
         VOTER,
         /** A voter whose broker responds with another log than the configuration names. It has to be added again. */

@@ -56,6 +56,10 @@ final class CommitDelivery {
         return isPaused ? null : appliedSnapshot;
     }
 
+    long deliveredIndex() {
+        return deliveredIndex;
+    }
+
     /** Whether nothing is left to deliver or to retry. */
     boolean isIdle() {
         return !isPaused && deliveredIndex >= targetIndex;

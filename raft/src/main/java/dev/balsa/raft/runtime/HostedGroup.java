@@ -76,7 +76,7 @@ final class HostedGroup implements RaftGroup {
     private boolean isDirty;
     private boolean isHalted;
     private @Nullable String haltReason;
-    /** The cause given to {@link #fail}, which the core would report as a failure of the storage. */
+    /** The cause given to {@link #fail} or {@link #halt}, which the core would report as a failure of the storage. */
     private @Nullable String failure;
 
     private boolean isStopping;
@@ -242,6 +242,19 @@ final class HostedGroup implements RaftGroup {
         Standing now = core.isMember() ? Standing.MEMBER : Standing.NON_MEMBER;
         if (before != now && before != Standing.RETIRED) {
             standing.compareAndSet(before, now);
+        }
+    }
+
+    @Override
+    public long appliedIndex() {
+        return delivery.deliveredIndex();
+    }
+
+    @Override
+    public void halt(String reason) {
+        if (isRunning() && core.role() != Role.HALTED) {
+            failure = reason;
+            step(new Input.PersistFailed(reason));
         }
     }
 
@@ -575,7 +588,7 @@ final class HostedGroup implements RaftGroup {
                     callListener(application -> application.onDurable(durableIndex));
                 case ListenerEvent.CommittedTo(long index) -> delivery.advanceTo(index);
                 case ListenerEvent.RoleChanged(RaftStatus status) -> deliverRoleChange(status);
-                case ListenerEvent.Halted(String reason) -> halt(failure == null ? reason : failure);
+                case ListenerEvent.Halted(String reason) -> onHalted(failure == null ? reason : failure);
             }
         }
         if (calls.hasAppendedChanges()) {
@@ -658,7 +671,7 @@ final class HostedGroup implements RaftGroup {
         callListener(ignored -> task.run());
     }
 
-    private void halt(String reason) {
+    private void onHalted(String reason) {
         isHalted = true;
         leaveSessions();
         if (haltReason == null) {

@@ -112,6 +112,16 @@ public interface RaftGroup {
         return !status().isMember();
     }
 
+    /** The last entry that the listener has received, or that its snapshot covers. */
+    default long appliedIndex() {
+        return status().commitIndex();
+    }
+
+    /** Halts this replica, unless it has halted or stopped. */
+    default void halt(String reason) {
+        throw new UnsupportedOperationException("this group cannot halt");
+    }
+
     /** Returns the cause if this replica has halted, otherwise null. */
     default @Nullable String haltReason() {
         return null;

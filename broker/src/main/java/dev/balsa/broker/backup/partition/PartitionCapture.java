@@ -61,6 +61,11 @@ public record PartitionCapture(
                             + " brokers or, if no replica has those records, give them up with"
                             + " `balsa topic delete-records --before " + startOffset + "`");
         }
+        if (applied.loss().isPending()) {
+            throw new FailureException(
+                    ErrorReason.NO_LEADER,
+                    "the leader of " + id(log) + " has lost its saved state; start the partition's other brokers");
+        }
         applied.onCompacted(log.compacted().endOffset());
         RemoteSegments remote = tiering.remote();
         long localOffset = Math.max(remote.localStartOffset(), reads.offsetOf(LogBoundary.LOCAL_START));

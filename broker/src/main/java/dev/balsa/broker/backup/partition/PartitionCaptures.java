@@ -117,12 +117,15 @@ public final class PartitionCaptures {
         });
     }
 
-    /** Fails like a linearizable read, or if the replica has lost the state of its queues. */
+    /** Fails like a linearizable read, or if the replica has lost its state. */
     public static CompletableFuture<SavedQueues> captureQueues(PartitionReplica replica, long deadlineNanos) {
         return replica.afterBarrier(deadlineNanos, context -> {
             Optional<Failure> loss = PartitionQueues.of(replica).lostState();
             if (loss.isPresent()) {
                 throw loss.get().toException();
+            }
+            if (context.state().loss().isPending()) {
+                throw context.leadership().notYetReady().toException();
             }
             return context.state().section(QueueSection.class).encode();
         });

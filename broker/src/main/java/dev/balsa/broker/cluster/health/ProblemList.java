@@ -82,7 +82,10 @@ final class ProblemList {
                     "DISK_CORRUPT",
                     id,
                     subject + " has " + disk.corruptRanges()
-                            + " corrupt ranges; keep the other replicas running until they are repaired. If that does not happen and its log says that they have deleted the entries, start it with an empty data directory");
+                            + " corrupt ranges; keep the other replicas running until they are repaired or rebuilt. If"
+                            + " that does not happen and its log says that they have deleted the entries, reassign"
+                            + " that partition away from this broker and back or, if it is the metadata log, stop"
+                            + " the broker, copy snapshots/0.snapshot from a healthy one and delete state/");
         }
     }
 

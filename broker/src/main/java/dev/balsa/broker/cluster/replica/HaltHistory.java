@@ -32,6 +32,7 @@ final class HaltHistory {
     private long lastHaltNanos;
     private int reopens;
     private boolean isRebuilt;
+    private boolean isRebuildRequested;
 
     HaltHistory(String partition) {
         this.partition = partition;
@@ -43,19 +44,30 @@ final class HaltHistory {
         lastHaltNanos = nowNanos;
     }
 
+    /** The replica was halted in order to be rebuilt, which no reopening would replace. */
+    void onRebuildRequested() {
+        isRebuildRequested = true;
+    }
+
+    boolean isRebuilt() {
+        return isRebuilt;
+    }
+
     void onReopened() {
         reopens++;
     }
 
     /** The partition may have no other way back to a majority, and the cause may have passed. */
     void onRebuildRejected(long nowNanos) {
-        if (nowNanos - lastHaltNanos >= REJECTED_DELAY.toNanos()) {
+        if (isRebuildRequested || nowNanos - lastHaltNanos >= REJECTED_DELAY.toNanos()) {
+            isRebuildRequested = false;
             reopens = Math.min(reopens, REOPEN_DELAYS.size() - 1);
         }
     }
 
     void onRebuilt() {
         isRebuilt = true;
+        isRebuildRequested = false;
         reopens = 0;
     }
 
@@ -67,7 +79,7 @@ final class HaltHistory {
     }
 
     Remedy remedy() {
-        if (reopens < REOPEN_DELAYS.size()) {
+        if (!isRebuildRequested && reopens < REOPEN_DELAYS.size()) {
             return Remedy.REOPEN;
         }
         return isRebuilt ? Remedy.NONE : Remedy.REBUILD;

@@ -11,11 +11,14 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.runtime.Halt;
+import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -87,6 +90,7 @@ public final class HaltRecovery {
     private final Owner owner;
     private final DivergedReplicas diverged;
     private final Map<RaftGroupId, Replica> replicas = new ConcurrentSkipListMap<>();
+    private final Set<RaftGroupId> haltedToRebuild = new HashSet<>();
     private final AtomicBoolean isPollDue = new AtomicBoolean();
     private final AtomicLong halts = new AtomicLong();
     private final AtomicLong rebuilds = new AtomicLong();
@@ -129,6 +133,9 @@ public final class HaltRecovery {
                     replica.log = log;
                     replica.isStopped = false;
                     replica.lastCommitted = halt.lastCommitted();
+                    if (haltedToRebuild.remove(group)) {
+                        replica.history.onRebuildRequested();
+                    }
                     recordHalt(replica, halt.reason());
                     if (halt.hasDiverged()) {
                         onDiverged(replica, log, halt.reason());
@@ -136,6 +143,20 @@ public final class HaltRecovery {
                 }
             });
         }
+    }
+
+    /**
+     * Halts a running replica and rebuilds it without reopening it first, unless it has been rebuilt within a day. If
+     * its release is rejected, it is reopened. Thread-safe.
+     */
+    void rebuild(RaftGroup group, String cause) {
+        execute(() -> {
+            Replica replica = replicas.get(group.id());
+            if (replica == null || !(replica.isHalted || replica.history.isRebuilt())) {
+                haltedToRebuild.add(group.id());
+                group.execute(() -> group.halt(cause));
+            }
+        });
     }
 
     /** The number of halts since startup. */
@@ -197,6 +218,7 @@ public final class HaltRecovery {
     void onDeleted(RaftGroupId group) throws IOException {
         replicas.remove(group);
         diverged.onDropped(group);
+        haltedToRebuild.remove(group);
     }
 
     /** Call it periodically. Thread-safe. */

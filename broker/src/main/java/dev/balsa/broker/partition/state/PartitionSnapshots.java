@@ -10,6 +10,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,13 +43,17 @@ public final class PartitionSnapshots implements GroupSnapshots {
     private final Supplier<PartitionState> emptyStates;
     private final PartitionStateStore store;
     private final PartitionStateSaver saver;
+    private final BooleanSupplier isWithheld;
     private final RareBranches branches;
     private volatile @Nullable SavedState installed;
 
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
     private volatile long stagedPrefixOffset;
 
-    /** @param emptyStates creates a state with the same sections as {@code partition}, on any thread */
+    /**
+     * @param emptyStates creates a state with the same sections as {@code partition}, on any thread
+     * @param isWithheld whether followers should wait for a leader with a better state
+     */
     public PartitionSnapshots(
             RaftGroupId group,
             PartitionState partition,
@@ -56,7 +61,9 @@ public final class PartitionSnapshots implements GroupSnapshots {
             PartitionStateStore store,
             PartitionStateSaver saver,
             Prefix prefix,
+            BooleanSupplier isWithheld,
             RareBranches branches) {
+        this.isWithheld = isWithheld;
         this.branches = branches;
         this.saver = saver;
         this.prefix = prefix;
@@ -76,6 +83,9 @@ public final class PartitionSnapshots implements GroupSnapshots {
         long appliedIndex = partition.appliedIndex();
         if (appliedIndex < at.id().index()) {
             throw new IOException("the state is at index " + appliedIndex + ", but the log starts " + at);
+        }
+        if (isWithheld.getAsBoolean()) {
+            throw new IOException("the state is incomplete, and another replica is about to lead");
         }
         prefix.prepareToSend(at);
         return store.openSnapshot(group, partition.capture());
@@ -129,8 +139,8 @@ public final class PartitionSnapshots implements GroupSnapshots {
         if (isTooOld) {
             // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
             LOG.warn(
-                    "{}: both the state and its snapshot file are lost; rebuilding from the retained log."
-                            + " Producers without a batch after index {} are treated as expired, and the counters of queues restart",
+                    "{}: both the state and its snapshot file are lost; it lacks the entries up to index {}"
+                            + " until this replica has been rebuilt from another",
                     group,
                     snapshot.id().index());
             branches.mark(RareBranch.PARTITION_STATE_LOST);

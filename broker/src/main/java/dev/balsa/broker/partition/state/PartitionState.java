@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 public final class PartitionState {
     private final CommittedProducers producers;
     private final CompactionSection compaction = new CompactionSection();
+    private final LossSection loss = new LossSection();
     private final List<StateSection> sections;
     private long appliedIndex;
 
     /** The state is empty until {@link #restore}. */
     public PartitionState(CommittedProducers producers, List<StateSection> ofFeatures) {
         this.producers = producers;
-        this.sections = Stream.concat(Stream.of(producers, compaction), ofFeatures.stream())
+        this.sections = Stream.concat(Stream.of(producers, compaction, loss), ofFeatures.stream())
                 .toList();
     }
 
@@ -42,6 +43,15 @@ public final class PartitionState {
 
     public CompactionState compaction() {
         return compaction.state();
+    }
+
+    public StateLoss loss() {
+        return loss.loss();
+    }
+
+    /** Records that no replica has a better state. Has no effect if the loss is no longer this one. */
+    public void acceptLoss(StateLoss compared) {
+        loss.accept(compared);
     }
 
     /** Returns the section that a feature has added. Thread-safe. */
@@ -91,9 +101,10 @@ public final class PartitionState {
     /** As {@link StateSection#afterLoss}, for a log that starts after this snapshot. Thread-safe. */
     SavedState afterLoss(SnapshotMetadata snapshot) {
         AppendState start = AppendState.after(snapshot);
-        return new SavedState(
-                snapshot.id().index(),
-                collect(section -> section.afterLoss(start.logStartOffset(), start.nextOffset())));
+        long lastIndex = snapshot.id().index();
+        List<StateRow> rows = new ArrayList<>(new StateLoss(lastIndex, /* isAccepted= */ false).toRows());
+        rows.addAll(collect(section -> section.afterLoss(start.logStartOffset(), start.nextOffset())));
+        return new SavedState(lastIndex, rows);
     }
 
     boolean hasChanges() {

@@ -26,6 +26,7 @@ public record QueueFeature(QueuePolicies policies, DeadLetterSink deadLetters, Q
                 replica.leadership(),
                 replica.reads(),
                 replica.state().section(QueueSection.class),
+                () -> !replica.state().loss().isPending(),
                 broker.clock(),
                 broker.coldReads().general(),
                 broker.retention(),

@@ -15,12 +15,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a replica that its queues use.
  *
+ * @param hasTotals false while another replica may have counted records that this one has not
  * @param decoders decompresses batches; may reject tasks
  */
 record QueueHost(
@@ -30,6 +32,7 @@ record QueueHost(
         PartitionLeadership leadership,
         ReadPath reads,
         QueueSection committed,
+        BooleanSupplier hasTotals,
         MonotonicClock clock,
         Executor decoders,
         RetentionDependencies retention,

@@ -6,6 +6,7 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.ReplicaComponent;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.queue.state.QueuePayload;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.NextTick;
@@ -70,6 +71,12 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
     @Override
     public CompletableFuture<QueueStats> describe(long queueId) {
         return call((led, done) -> {
+            if (!host.hasTotals().getAsBoolean()) {
+                throw new FailureException(
+                        ErrorReason.NO_LEADER,
+                        "the leader of " + host.partition()
+                                + " has lost its saved state; start the partition's other brokers");
+            }
             QueuePolicy policy = led.policy(queueId);
             host.confirmLeadership(done, () -> {
                 var _ = led.describe(policy).thenAccept(done::complete);
@@ -81,11 +88,12 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
     public CompletableFuture<List<QueueStats>> stats() {
         CompletableFuture<List<QueueStats>> done = new CompletableFuture<>();
         host.group().execute(() -> {
-            List<CompletableFuture<QueueStats>> parts = isReady && !loss.isLost()
-                    ? host.policies().stream()
-                            .map(policy -> leader().describe(policy))
-                            .toList()
-                    : List.of();
+            List<CompletableFuture<QueueStats>> parts =
+                    isReady && !loss.isLost() && host.hasTotals().getAsBoolean()
+                            ? host.policies().stream()
+                                    .map(policy -> leader().describe(policy))
+                                    .toList()
+                            : List.of();
             var _ = Futures.allDone(parts)
                     .thenRun(() -> done.complete(
                             parts.stream().map(CompletableFuture::resultNow).toList()));

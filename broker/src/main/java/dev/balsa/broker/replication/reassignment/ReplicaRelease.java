@@ -72,14 +72,18 @@ public final class ReplicaRelease {
         return outcome;
     }
 
-    /** Counts only those fit to lead: the halted replica may have the only copy of what another has lost. */
+    /**
+     * Counts only those fit to lead: the halted replica may have the only copy of what another has lost. If the leader
+     * is fit, it has that copy too, so a follower that is slow or yields the leadership also counts.
+     */
     private static long intactVoters(RaftGroup group, ReplicaId without) {
         RaftStatus status = group.status();
         boolean isIntactVoter = status.isVoter() && !group.log().diskState().shouldNotLead();
         return (isIntactVoter ? 1 : 0)
                 + group.peers().stream()
                         .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)
-                        .filter(peer -> !peer.replica().equals(without) && peer.isCaughtUp() && peer.mayLead())
+                        .filter(peer -> !peer.replica().equals(without) && peer.isCaughtUp())
+                        .filter(peer -> isIntactVoter ? peer.hasUsableDisk() : peer.mayLead())
                         .count();
     }
 

@@ -44,7 +44,15 @@ class ReplicationProbeTest {
                 true,
                 CampaignReason.UNKNOWN);
         PeerStatus peer = new PeerStatus(
-                FOLLOWER, PeerStatus.MemberType.VOTER, matchIndex, ticksSinceContact, false, false, replicating, true);
+                FOLLOWER,
+                PeerStatus.MemberType.VOTER,
+                matchIndex,
+                ticksSinceContact,
+                false,
+                false,
+                replicating,
+                true,
+                true);
         return probe.sample(status, List.of(peer)).getLast().caughtUp();
     }
 

@@ -132,7 +132,7 @@ class PartitionSnapshotsTest {
                 GROUP,
                 TestStates.saved(5, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 1))))));
         snapshots(fixture).install(prefix);
-        assertSameState(TestStates.saved(9, List.of()), saved(fixture.states));
+        assertSameState(new SavedState(9, new StateLoss(9, /* isAccepted= */ false).toRows()), saved(fixture.states));
         assertThrows(
                 IOException.class, () -> snapshots(fixture).open(prefix), "the replica has not applied this index");
     }
