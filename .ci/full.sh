@@ -16,13 +16,14 @@ declare -A test_packages=(
 
 parts=(broker-tests kafka-tests simulator-tests simulator-mutants durability-tests disaster-tests operations-tests harness-tests
   memory-tests other-tests unit-seeds raft-seeds models cluster-seeds-{1..2} fast-seeds differential examples conformance tutorials security http storage-format monitoring browser
-  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5})
+  client-networks kafka-clients client-behavior kafka-ecosystem kafka-applications mirror test-kit-{junit,pytest,node,spring} applications-{1..4} s3-servers packages release chaos-mutants-{1..5}
+  pit-{core,runtime,broker})
 
 run_part() {
   case $1 in
     disaster-tests) part_disaster-tests ;;
     *-tests | simulator-mutants) run_tagged_tests "$1" ;;
-    cluster-seeds-* | test-kit-* | applications-* | chaos-mutants-*) "part_${1%-*}" "${1##*-}" ;;
+    cluster-seeds-* | test-kit-* | applications-* | chaos-mutants-* | pit-*) "part_${1%-*}" "${1##*-}" ;;
     *) "part_$1" ;;
   esac
 }
@@ -206,6 +207,11 @@ part_release() {
     /usr/share/doc/python3-venv:python3-venv
   require_conda helm:kubernetes-helm=4.2.0
   system-tests/release/check
+}
+
+part_pit() {
+  require_debian python3:python3
+  chaos-tests/pit/check "$1"
 }
 
 part_chaos-mutants() {

@@ -245,9 +245,6 @@ final class LeaderRole implements RoleState {
             out.send(observer.id, heartbeat(observer, round));
             replicator.onRoundStart(observer, out);
         }
-        if (hasCommittedInTerm()) {
-            reads.onRoundStart(round, state.commitIndex());
-        }
         transfer.maybeSendTimeoutNow(out);
     }
 

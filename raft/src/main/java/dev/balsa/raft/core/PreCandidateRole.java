@@ -32,7 +32,6 @@ final class PreCandidateRole implements RoleState {
 
     /** Starts a pre-vote round. A single voter proceeds directly to the election. */
     static RoleState begin(GroupState state, Effects out) {
-        state.clearLeader();
         PreCandidateRole role = new PreCandidateRole(state);
         role.votes.record(state.self, state.logId, true);
         if (role.votes.isWon()) {

@@ -45,4 +45,16 @@ class HeartbeatRoundsTest {
         assertTrue(rounds.isKnown(1_000 - retained));
         assertEquals(1_000 - retained, rounds.sentTick(1_000 - retained));
     }
+
+    @Test
+    void overwrittenRoundStartsNoLease() {
+        HeartbeatRounds ring = new HeartbeatRounds(Replicas.SETTINGS);
+        assertFalse(ring.isKnown(0));
+        for (long tick = 1; tick < 100; tick++) {
+            assertTrue(ring.isKnown(ring.begin(tick)));
+            for (long round = 1; round <= ring.latest(); round++) {
+                assertTrue(!ring.isKnown(round) || ring.sentTick(round) == round);
+            }
+        }
+    }
 }

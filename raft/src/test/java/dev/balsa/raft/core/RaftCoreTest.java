@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.InvariantViolation;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.RecoveredLog;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -221,5 +223,54 @@ class RaftCoreTest {
                 out);
         assertEquals(Role.HALTED, core.status().role());
         assertEquals(List.of(), out.sends());
+    }
+
+    @Test
+    void knowsExactlyWhichEntriesAreCommitted() {
+        RaftCore follower =
+                Replicas.core(1, Replicas.log(new HardState(2, null), Replicas.voters(1, 2, 3), 1, 1, 2, 2));
+        Effects out = new Effects();
+        follower.step(
+                new Input.Received(Replicas.replica(2), new RaftMessage.AppendEntries(2, 1, 4, 2, 3, List.of())), out);
+        follower.step(new Input.Stored(3, 0), out);
+        follower.step(
+                new Input.LogStartAdvanced(
+                        new SnapshotMetadata(new EntryId(2, 1), 0, Replicas.voters(1, 2, 3), new byte[0])),
+                out);
+
+        assertEquals(new EntryId(3, 2), follower.lastCommitted());
+        assertTrue(follower.isCommitted(2, 1) && follower.isCommitted(3, 2));
+        assertFalse(follower.isCommitted(3, 1));
+        assertFalse(follower.isCommitted(4, 2));
+        assertFalse(follower.isCommitted(1, 1), "its term is no longer known");
+    }
+
+    @Test
+    void tickThatIsDueCannotBeSkipped() {
+        RaftCore follower = Replicas.core(1, Replicas.log(new HardState(1, null), Replicas.voters(1, 2, 3)));
+        follower.step(new Input.Tick(), new Effects());
+        long idleTicks = follower.dueTick() - follower.tick() - 1;
+        assertThrows(InvariantViolation.class, () -> follower.skipTicks(idleTicks + 1));
+        assertThrows(InvariantViolation.class, () -> follower.skipTicks(-1));
+        follower.skipTicks(0);
+        follower.skipTicks(idleTicks);
+    }
+
+    @Test
+    void readBeyondTheLimitIsRejected() {
+        RaftCore leader = Replicas.core(1, Replicas.log(new HardState(1, null), Replicas.voters(1)));
+        Effects out = new Effects();
+        while (leader.role() == Role.FOLLOWER) {
+            leader.step(new Input.Tick(), out);
+        }
+        out.clear();
+        leader.step(new Input.Persisted(1), out);
+        for (int token = 0; token <= ReadIndexQueue.MAX_WAITING; token++) {
+            leader.step(new Input.ReadIndex(token), out);
+        }
+        assertEquals(
+                List.of(new Effects.Result.ReadFailed(
+                        ReadIndexQueue.MAX_WAITING, RejectReason.OVERLOADED, Replicas.replica(1))),
+                out.results());
     }
 }

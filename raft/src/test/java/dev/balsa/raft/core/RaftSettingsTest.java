@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.liveness.LivenessTimeouts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,5 +34,12 @@ class RaftSettingsTest {
         RaftSettings changed = RaftSettings.DEFAULT.withFirstElectionTicks(3);
         assertEquals(3, changed.firstElectionTicks());
         assertEquals(RaftSettings.DEFAULT, changed.withFirstElectionTicks(0));
+    }
+
+    @Test
+    void acceptsTheSmallestValues() {
+        RaftSettings smallest = TestSettings.of(
+                "heartbeat=1 election-min=2 election-max=2 reconnect-min=0 reconnect-max=0 append=1 in-flight=1 uncommitted=1");
+        assertEquals(new LivenessTimeouts(1, 2, 2), smallest.livenessTimeouts());
     }
 }

@@ -79,4 +79,12 @@ class ReadIndexQueueTest {
                 out.results());
         assertFalse(queue.needsRound());
     }
+
+    @Test
+    void failedReadsAreForgotten() {
+        ReadIndexQueue failed = new ReadIndexQueue();
+        failed.add(1);
+        failed.failAll(RejectReason.NOT_LEADER, null, new Effects());
+        assertTrue(failed.isEmpty());
+    }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.SkippedForMutants;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftSettings;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * reads and retention. Committed entries must survive, reads must see them, and the group must recover once faults
  * stop.
  */
+@SkippedForMutants
 class RandomScheduleTest {
     private static final RaftSettings SETTINGS =
             TestSettings.of("election-min=10 election-max=20 append=40 in-flight=120 uncommitted=400 cache=30");

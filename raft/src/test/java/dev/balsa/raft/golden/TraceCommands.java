@@ -4,10 +4,12 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.PeerStatus;
+import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.core.TestSettings;
+import dev.balsa.raft.liveness.Permits;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
@@ -15,9 +17,11 @@ import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -25,9 +29,12 @@ import java.util.TreeMap;
  *
  * <pre>
  * nodes 3 learners 4 observers 5 [set NAME=N ...]  creates the group; blank nodes have no configuration
+ * sessions                       directly after nodes: the group uses liveness sessions
  * disk N term=T vote=V commit=C [1@1 a, 2@2 b]  replaces a node's disk and restarts it
  * tick N|* [TIMES]               time passes on one node or all
  * run N|* TIMES                  ticks and stabilizes after each
+ * traffic TIMES                  runs all nodes, and only counts the messages of each link and kind
+ * await N                        runs all nodes until this one changes its role, and prints how long that took
  * campaign N                     ticks a node until it is no longer a follower
  * elect N                        campaigns and stabilizes, printing only the result
  * propose N a b*100              proposes entries, {@code *} gives the size; tokens count from 1
@@ -36,11 +43,17 @@ import java.util.TreeMap;
  * peers N                        prints the leader's peer progress
  * persist N|* [TIMES]            completes the oldest in-flight writes (default: all)
  * fail-persist N                 the disk fails
+ * health N STATE                 reports a disk state such as FULL+progress; disk-busy N reports large writes
+ * stall N|*, resume N|*          only the command persist completes the writes of a stalled disk
+ * readers N on|off               a follower begins or ceases to serve reads
+ * client N, permit N             a client asks for the group; prints whether the node has a permit
+ * pause N                        the event loop notices that it was paused
  * deliver A->B|* [TIMES]         delivers the oldest messages (default: all)
  * drop A->B|* [TIMES]            drops them
  * keep A->B NAME, replay A->B NAME   saves a copy of the oldest message; delivers the copy
- * send A->B MESSAGE              delivers a hand-written message in the output format
+ * send A->B MESSAGE [log=ID]     delivers a hand-written message in the output format
  * cut A->B ..., isolate N, heal  from here on messages on these links are lost
+ * lose KIND ...                  from here on messages of these kinds are lost, until heal
  * unreachable N PEER, refused N PEER, resign N
  * stored N INDEX                 entries up to there are in segments
  * read N [empty]                 completes the oldest segment read
@@ -52,6 +65,8 @@ import java.util.TreeMap;
  * begin N, end N                 the steps between are one iteration
  * stabilize                      delivers and persists until nothing is left to do
  * status [N], log N
+ * timer N|*                      prints the ticks until the next one that is due
+ * view N|*                       prints what the host can ask beyond the status
  * quietly COMMAND                without output
  * </pre>
  */
@@ -60,6 +75,7 @@ final class TraceCommands {
 
     private final Map<Integer, TraceNode> nodes = new TreeMap<>();
     private final TraceNetwork network = new TraceNetwork();
+    private final Set<TraceNode> stalled = new HashSet<>();
     private List<String> output = new ArrayList<>();
     private RaftSettings settings = TestSettings.SMALL;
     private long lastToken;
@@ -81,6 +97,18 @@ final class TraceCommands {
             case "disk" -> replaceDisk(words, line);
             case "tick" -> repeat(words, 2, 1, () -> stepAll(words[1], new Input.Tick()));
             case "run" -> repeat(words, 2, 1, () -> runOnce(words[1]));
+            case "sessions" -> nodes.values().forEach(TraceNode::useSessions);
+            case "traffic" -> countTraffic(Integer.parseInt(words[1]));
+            case "await" -> awaitNewRole(node(words[1]));
+            case "health" -> node(words[1]).step(new Input.DiskChanged(TraceText.parseDisk(words[2])));
+            case "stall" -> stalled.addAll(selected(words[1]));
+            case "resume" -> selected(words[1]).forEach(stalled::remove);
+            case "disk-busy" -> node(words[1]).step(new Input.DiskBusy());
+            case "readers" -> node(words[1]).step(new Input.ReadersChanged(words[2].equals("on")));
+            case "pause" -> node(words[1]).onPause();
+            case "lose" -> Arrays.stream(words).skip(1).forEach(network::lose);
+            case "timer" -> selected(words[1]).forEach(this::printTimer);
+            case "view" -> selected(words[1]).forEach(this::printView);
             case "campaign" -> campaign(node(words[1]));
             case "elect" -> elect(node(words[1]));
             case "propose" -> propose(node(words[1]), words);
@@ -97,8 +125,10 @@ final class TraceCommands {
             case "deliver", "drop" -> transport(words);
             case "keep" -> keep(words);
             case "replay" -> deliver(TraceNetwork.Link.parse(words[1]), network.kept(words[2]));
-            case "send" ->
-                deliver(TraceNetwork.Link.parse(words[1]), TraceMessageParser.parse(line.split("\\s+", 3)[2]));
+            case "send" -> send(TraceNetwork.Link.parse(words[1]), line.split("\\s+", 3)[2]);
+            case "client" -> node(words[1]).liveness().onClientWaiting();
+            case "permit" ->
+                output.add(words[1] + " " + Permits.describe(node(words[1]).liveness()));
             case "cut" ->
                 Arrays.stream(words).skip(1).map(TraceNetwork.Link::parse).forEach(network::cut);
             case "isolate" -> isolate(node(words[1]));
@@ -219,6 +249,37 @@ final class TraceCommands {
         stabilize();
     }
 
+    private void countTraffic(int ticks) {
+        List<String> before = output;
+        output = new ArrayList<>();
+        for (int i = 0; i < ticks; i++) {
+            runOnce("*");
+        }
+        Map<String, Integer> counts = new TreeMap<>();
+        for (String line : output) {
+            String[] words = line.split(" ", 5);
+            if (words[1].equals("->")) {
+                counts.merge(words[0] + " -> " + words[2] + " " + words[3], 1, Integer::sum);
+            }
+        }
+        output = before;
+        counts.forEach((messages, count) -> output.add(messages + " x" + count));
+    }
+
+    private void awaitNewRole(TraceNode node) {
+        List<String> before = output;
+        output = new ArrayList<>();
+        Role role = node.status().role();
+        int ticks = 0;
+        while (node.status().role() == role) {
+            check(ticks++ < MAX_ROUNDS, "the node keeps its role");
+            stabilize();
+            stepAll("*", new Input.Tick());
+        }
+        output = before;
+        output.add(node.self.brokerId() + " is " + node.status().role() + " after " + ticks + " ticks");
+    }
+
     private void elect(TraceNode node) {
         List<String> before = output;
         output = new ArrayList<>();
@@ -286,6 +347,13 @@ final class TraceCommands {
         to.step(new Input.Received(link.from(), message));
     }
 
+    private void send(TraceNetwork.Link link, String text) {
+        String[] parts = text.split(" log=", 2);
+        long logId = parts.length > 1 ? Long.parseLong(parts[1]) : Configuration.INITIAL_LOG_ID;
+        Objects.requireNonNull(nodes.get(link.to().brokerId()))
+                .step(new Input.Received(link.from(), logId, TraceMessageParser.parse(parts[0])));
+    }
+
     private void isolate(TraceNode node) {
         for (TraceNode other : nodes.values()) {
             network.cut(new TraceNetwork.Link(node.self, other.self));
@@ -301,7 +369,7 @@ final class TraceCommands {
                 continue;
             }
             TraceNode busy = nodes.values().stream()
-                    .filter(TraceNode::isBusy)
+                    .filter(node -> node.isBusy() && !stalled.contains(node))
                     .findFirst()
                     .orElse(null);
             if (busy == null) {
@@ -330,12 +398,32 @@ final class TraceCommands {
                 + status.commitIndex() + leading);
     }
 
+    private void printTimer(TraceNode node) {
+        RaftCore core = node.core();
+        String timer =
+                core.dueTick() == RaftCore.NEVER ? "has no timer" : "is due in " + (core.dueTick() - core.tick());
+        output.add(node.self.brokerId() + " " + timer + (core.isQuiescent() ? ", quiescent" : ""));
+    }
+
+    private void printView(TraceNode node) {
+        RaftCore core = node.core();
+        String leading = core.role() == Role.LEADER
+                ? " in-sync=" + core.inSyncVoters(core.commitIndex()) + "/" + core.voterCount() + " out-of-sync="
+                        + core.outOfSyncBrokers(core.commitIndex()) + " elected-for="
+                        + node.status().campaignReason()
+                : " following-tick=" + core.followingTick() + "/" + core.tick();
+        output.add(node.self.brokerId() + " committed=" + core.lastCommitted() + " known-commit="
+                + core.leaderCommitIndex() + leading
+                + (core.pinnedIndex() == Long.MAX_VALUE ? "" : " pinned=" + core.pinnedIndex()));
+    }
+
     private void printPeers(TraceNode node) {
         for (PeerStatus peer : node.core().peers()) {
             output.add(node.self.brokerId() + " knows " + TraceText.node(peer.replica()) + " " + peer.memberType()
                     + " match=" + peer.matchIndex() + " silent=" + peer.ticksSinceContact()
                     + (peer.isCaughtUp() ? " caught-up" : "")
-                    + (peer.isInstallingSnapshot() ? " installing-snapshot" : ""));
+                    + (peer.isInstallingSnapshot() ? " installing-snapshot" : "")
+                    + (peer.mayLead() ? "" : " unfit-to-lead"));
         }
     }
 

@@ -11,8 +11,20 @@ import java.util.Arrays;
 
 /** Creates entries with readable frames. Requires the correct previous entry, like the production factory. */
 final class TraceEntries implements EntryFactory {
-    /** A proposal: {@code a}, or {@code a*1000} for an entry of that many bytes. */
+    /** A proposal: {@code a}, or {@code a*1000} for an entry of that many bytes. See {@link #kind}. */
     record Text(String text) implements Proposal {
+        /** {@code !a} is a control entry, and {@code ~a} a progress entry. */
+        EntryKind kind() {
+            return text.startsWith("!")
+                    ? EntryKind.control(4)
+                    : text.startsWith("~") ? EntryKind.progress(64) : EntryKind.DATA;
+        }
+
+        @Override
+        public EntryKind.Priority priority() {
+            return kind().priority();
+        }
+
         @Override
         public int sizeBytes() {
             int star = text.indexOf('*');
@@ -50,7 +62,7 @@ final class TraceEntries implements EntryFactory {
     static Entry data(long index, int term, String text) {
         byte[] frame = Arrays.copyOf(bytes(text), Math.max(text.length(), new Text(text).sizeBytes()));
         Arrays.fill(frame, text.length(), frame.length, (byte) ' ');
-        return new Entry(index, term, EntryKind.DATA, frame, null);
+        return new Entry(index, term, new Text(text).kind(), frame, null);
     }
 
     private static void requirePrevious(Predecessor previous, long index) {

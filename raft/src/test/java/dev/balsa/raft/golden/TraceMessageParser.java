@@ -67,8 +67,12 @@ final class TraceMessageParser {
                 yield new RaftMessage.AppendRejected(
                         term, number("session"), number("prev"), conflict.term(), conflict.index(), number("last"));
             }
-            case "Heartbeat" -> new RaftMessage.Heartbeat(term, number("round"), number("commit"));
-            case "HeartbeatResponse" -> new RaftMessage.HeartbeatResponse(term, number("round"), number("durable"));
+            case "Heartbeat" -> heartbeat(term);
+            case "HeartbeatResponse" -> heartbeatResponse(term);
+            case "JoinSession" -> new RaftMessage.JoinSession(heartbeat(term), number("endpoint"));
+            case "JoinSessionResponse" ->
+                new RaftMessage.JoinSessionResponse(heartbeatResponse(term), number("session"));
+            case "Wake" -> new RaftMessage.Wake(term, number("round"), number("id"));
             case "InstallSnapshot" -> new RaftMessage.InstallSnapshot(term, number("session"), chunk());
             case "SnapshotProgress" -> new RaftMessage.SnapshotProgress(term, number("session"), number("position"));
             case "LeaderHint" -> new RaftMessage.LeaderHint(term, TraceText.replica((int) number("leader")));
@@ -79,6 +83,18 @@ final class TraceMessageParser {
             }
             default -> throw new IllegalArgumentException("no such message: " + kind);
         };
+    }
+
+    private RaftMessage.Heartbeat heartbeat(int term) {
+        return new RaftMessage.Heartbeat(term, number("round"), number("commit"));
+    }
+
+    private RaftMessage.HeartbeatResponse heartbeatResponse(int term) {
+        return new RaftMessage.HeartbeatResponse(
+                term,
+                number("round"),
+                number("durable"),
+                TraceText.parseDisk(fields.getOrDefault("disk", "AVAILABLE")));
     }
 
     private SnapshotChunk chunk() {

@@ -30,12 +30,13 @@ final class TraceNetwork {
 
     private final Map<Link, Deque<RaftMessage>> links = new TreeMap<>();
     private final Set<Link> cut = new TreeSet<>();
+    private final Set<String> lostKinds = new TreeSet<>();
     private final Map<String, RaftMessage> kept = new TreeMap<>();
 
     /** @return false if the link is cut and the message is lost */
     boolean send(ReplicaId from, ReplicaId to, RaftMessage message) {
         Link link = new Link(from, to);
-        if (cut.contains(link)) {
+        if (cut.contains(link) || lostKinds.contains(message.getClass().getSimpleName())) {
             return false;
         }
         queue(link).add(message);
@@ -65,6 +66,12 @@ final class TraceNetwork {
 
     void heal() {
         cut.clear();
+        lostKinds.clear();
+    }
+
+    /** Loses the messages of this kind on all links. */
+    void lose(String kind) {
+        lostKinds.add(kind);
     }
 
     void keep(String name, RaftMessage message) {

@@ -1,5 +1,6 @@
 package dev.balsa.raft.golden;
 
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
@@ -7,7 +8,11 @@ import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.core.RaftCore;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.liveness.GroupLiveness;
+import dev.balsa.raft.liveness.PeerLiveness;
+import dev.balsa.raft.liveness.Route;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.message.RaftMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,6 +20,8 @@ import java.util.random.RandomGenerator;
 
 /** Hosts one core and its disk. Executes effects after each step, or after each explicit iteration. */
 final class TraceNode {
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
+
     final ReplicaId self;
     final TraceDisk disk;
     final List<Effects.Read> reads = new ArrayList<>();
@@ -25,6 +32,10 @@ final class TraceNode {
     private final Effects effects = new Effects();
     private RaftSettings settings;
     private RaftCore core;
+    private PeerLiveness sessions;
+    private GroupLiveness liveness;
+    private boolean usesSessions;
+    private int starts;
     final TraceSnapshots snapshots;
     private boolean isDown;
     private boolean isIterationOpen;
@@ -47,7 +58,35 @@ final class TraceNode {
     }
 
     private RaftCore newCore() {
-        return new RaftCore(settings, self, disk.recovered(), new TraceEntries(), random);
+        sessions = new PeerLiveness(
+                1_000L * self.brokerId() + 100L * starts++,
+                /* maxPermits= */ 1,
+                (route, message) -> send(new Effects.Send(route.peer(), message)));
+        liveness = new GroupLiveness(
+                sessions,
+                GROUP,
+                self,
+                settings.livenessTimeouts(),
+                () -> step(new Input.Permit()),
+                notice -> step(new Input.LeaderCommit(notice)));
+        liveness.start(usesSessions, /* paced= */ true);
+        return new RaftCore(
+                settings, self, Configuration.INITIAL_LOG_ID, disk.recovered(), new TraceEntries(), random, liveness);
+    }
+
+    /** Call it before the first step. */
+    void useSessions() {
+        usesSessions = true;
+        starts = 0;
+        core = newCore();
+    }
+
+    GroupLiveness liveness() {
+        return liveness;
+    }
+
+    void onPause() {
+        sessions.onPause();
     }
 
     /**
@@ -110,6 +149,33 @@ final class TraceNode {
         if (isDown) {
             return;
         }
+        switch (input) {
+            case Input.Tick _ -> tick();
+            case Input.Received(ReplicaId from, long _, RaftMessage.Liveness message) -> {
+                if (!sessions.onMessage(new Route(GROUP, self, from), message)) {
+                    stepCore(input);
+                }
+            }
+            case Input.ConnectionRefused(ReplicaId peer) -> {
+                sessions.onConnectionRefused(peer.brokerId());
+                stepCore(input);
+            }
+            default -> stepCore(input);
+        }
+    }
+
+    /** Skips the ticks that are not due, as a host does. */
+    private void tick() {
+        sessions.advance();
+        if (core.tick() + 1 < core.dueTick()) {
+            core.skipTicks(1);
+        } else {
+            stepCore(new Input.Tick());
+        }
+        sessions.onTick();
+    }
+
+    private void stepCore(Input input) {
         core.step(input, effects);
         if (!isIterationOpen) {
             executeEffects();

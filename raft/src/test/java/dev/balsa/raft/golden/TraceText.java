@@ -1,6 +1,7 @@
 package dev.balsa.raft.golden;
 
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -62,24 +63,56 @@ final class TraceText {
                 "AppendEntries term=" + m.term() + " session=" + m.session() + " prev=" + m.prevIndex() + "@"
                         + m.prevTerm() + " commit=" + m.commitIndex() + " " + entries(m.entries());
             case RaftMessage.AppendAccepted m ->
-                "AppendAccepted term=" + m.term() + " session=" + m.session() + " durable=" + m.durableIndex();
+                "AppendAccepted term=" + m.term() + " session=" + m.session() + " durable=" + m.durableIndex()
+                        + (m.hasReaders() ? " readers=true" : "");
             case RaftMessage.AppendRejected m ->
                 "AppendRejected term=" + m.term() + " session=" + m.session() + " prev=" + m.rejectedPrevIndex()
                         + " conflict=" + m.conflictIndex() + "@" + m.conflictTerm() + " last=" + m.lastIndex();
             case RaftMessage.Heartbeat m ->
                 "Heartbeat term=" + m.term() + " round=" + m.round() + " commit=" + m.commitIndex();
             case RaftMessage.HeartbeatResponse m ->
-                "HeartbeatResponse term=" + m.term() + " round=" + m.round() + " durable=" + m.durableIndex();
+                "HeartbeatResponse term=" + m.term() + " round=" + m.round() + " durable=" + m.durableIndex()
+                        + (m.disk().equals(DiskState.HEALTHY) ? "" : " disk=" + disk(m.disk()))
+                        + (m.hasReaders() ? " readers=true" : "");
             case RaftMessage.InstallSnapshot m ->
                 "InstallSnapshot term=" + m.term() + " session=" + m.session() + " " + chunk(m.chunk());
             case RaftMessage.SnapshotProgress m ->
                 "SnapshotProgress term=" + m.term() + " session=" + m.session() + " position=" + m.position();
             case RaftMessage.LeaderHint m -> "LeaderHint term=" + m.term() + " leader=" + node(m.leader());
-            case RaftMessage.Liveness m -> m.toString();
+            case RaftMessage.JoinSession m -> message(m.heartbeat()).replace("Heartbeat", "JoinSession");
+            case RaftMessage.JoinSessionResponse m ->
+                message(m.response()).replace("Heartbeat", "JoinSession") + " session=" + m.session();
+            case RaftMessage.Wake m ->
+                "Wake term=" + m.term() + " round=" + (m.round() == RaftMessage.Wake.ALL_ROUNDS ? "all" : m.round())
+                        + " id=" + m.id();
+            case RaftMessage.WakeAck m -> "WakeAck id=" + m.id();
+            case RaftMessage.Ping m ->
+                "Ping session=" + m.session() + " tick=" + m.tick() + (m.isProbe() ? " probe" : "")
+                        + m.commits().stream()
+                                .map(notice -> " commit=" + notice.commitIndex() + " match=" + notice.matchIndex()
+                                        + (notice.hasWaitingClients() ? " clients" : ""))
+                                .collect(Collectors.joining());
+            case RaftMessage.Pong m -> "Pong session=" + m.session() + " tick=" + m.tick() + " " + m.state();
             case RaftMessage.TimeoutNow m -> "TimeoutNow term=" + m.term();
             case RaftMessage.ObserverHello m ->
                 "ObserverHello term=" + m.term() + " last=" + m.lastIndex() + "@" + m.lastTerm();
         };
+    }
+
+    private static String disk(DiskState disk) {
+        return disk.capacity()
+                + (disk.isCorrupt() ? "+corrupt" : "")
+                + (disk.isSlow() ? "+slow" : "")
+                + (disk.hasProgressReserve() ? "+progress" : "");
+    }
+
+    /** Reads {@code FULL+corrupt+slow+progress}. */
+    static DiskState parseDisk(String text) {
+        return new DiskState(
+                DiskState.Capacity.valueOf(text.split("\\+", -1)[0]),
+                text.contains("+corrupt"),
+                text.contains("+slow"),
+                text.contains("+progress"));
     }
 
     static String snapshot(SnapshotMetadata snapshot) {

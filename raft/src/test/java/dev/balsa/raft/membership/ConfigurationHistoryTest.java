@@ -8,6 +8,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ConfigurationHistoryTest {
@@ -55,5 +56,18 @@ class ConfigurationHistoryTest {
         history.append(5, voters(1));
         assertThrows(InvariantViolation.class, () -> history.append(5, voters(2)));
         assertEquals(List.of(), Configuration.EMPTY.voters());
+    }
+
+    @Test
+    void logStartDropsTheConfigurationsUpToIt() {
+        List<Configuration> all = IntStream.rangeClosed(1, 3)
+                .mapToObj(broker -> Configuration.ofVoters(List.of(new ReplicaId(broker, new UUID(0, broker)))))
+                .toList();
+        ConfigurationHistory three = new ConfigurationHistory(all.get(0), 0);
+        three.append(1, all.get(1));
+        three.append(2, all.get(2));
+        assertEquals(all.get(1), three.previous());
+        three.startAfter(2, all.get(2), 2);
+        assertEquals(all.get(2), three.previous());
     }
 }

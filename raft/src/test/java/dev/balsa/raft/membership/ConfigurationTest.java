@@ -73,4 +73,22 @@ class ConfigurationTest {
         assertTrue(MIXED.isMember(TWO));
         assertFalse(MIXED.isMember(wiped));
     }
+
+    @Test
+    void learnersCountTowardTheLimitOnMembers() {
+        List<ReplicaId> members = IntStream.rangeClosed(0, Configuration.MAX_MEMBERS)
+                .mapToObj(broker -> new ReplicaId(broker, new UUID(0, broker)))
+                .toList();
+        var failure = assertThrows(
+                IllegalArgumentException.class,
+                () -> new Configuration(members.subList(0, 3), members.subList(3, members.size())));
+        assertEquals("a group has at most 64 members, not 65", failure.getMessage());
+    }
+
+    @Test
+    void encodingKeepsTheIdOfEachLog() {
+        Configuration configuration =
+                new Configuration(List.of(new ReplicaId(1, new UUID(0, 1))), List.of(), List.of(7L));
+        assertEquals(configuration, Configuration.decode(ByteBuffer.wrap(configuration.encode())));
+    }
 }

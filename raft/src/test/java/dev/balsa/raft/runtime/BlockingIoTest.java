@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,5 +69,20 @@ class BlockingIoTest {
             pool.remove().run();
         }
         assertEquals(List.of("second read", "5 called", "5 read", "6 called", "6 read"), called);
+    }
+
+    @Test
+    void wrongEntriesAndExceptionsAreFailures() {
+        Entry second = new Entry(2, 1, EntryKind.DATA, new byte[0], null);
+        assertTrue(reads.submitRead(() -> List.of(second), 1, (_, failure) -> called.add(failure.getMessage())));
+        pool.remove().run();
+        assertTrue(reads.submit(
+                () -> {
+                    throw new IllegalStateException("a bug");
+                },
+                failure -> called.add(failure.getMessage())));
+        pool.remove().run();
+        assertEquals(
+                List.of("entry 2 was read where 1 was expected", "java.lang.IllegalStateException: a bug"), called);
     }
 }

@@ -157,4 +157,39 @@ class CatchUpThrottleTest {
         cluster.run(500);
         assertTrue(copied() >= 195 && copied() <= 205, copied() + " records were copied");
     }
+
+    @Test
+    void writesAddToTheBudgetOnlyWhileALearnerCatchesUp() {
+        budget.bytes = 1 << 20;
+        restartAsLearner();
+        assertEquals(300, copied());
+        long before = budget.bytes;
+        produce(5);
+        assertEquals(before, budget.bytes);
+    }
+
+    @Test
+    void copiesOfAMoveMayYieldWhileItGainsOnTheLeader() {
+        budget.bytes = 1 << 20;
+        restartAsLearner();
+        assertTrue(lagging.store.log(GROUP).copiesMayYield.contains(true));
+    }
+
+    @Test
+    void snapshotOfALearnerUsesTheBudget() {
+        cluster.brokers.forEach(broker -> broker.snapshots.put(GROUP, new TestSnapshots()));
+        cluster.brokers.stream().filter(broker -> broker != lagging).forEach(cluster::kill);
+        cluster.preferredLeader = leader.id;
+        cluster.brokers.stream().filter(broker -> broker != lagging).forEach(cluster::boot);
+        cluster.awaitLeader(GROUP);
+        cluster.run(100);
+        leader.snapshots.get(GROUP).flush();
+        leader.store.removeUpTo(GROUP, leader.store.log(GROUP).storedIndex());
+        restartAsLearner();
+        assertEquals(List.of(), lagging.snapshots.get(GROUP).calls);
+
+        budget.bytes = 1 << 20;
+        cluster.runUntil("the learner has the snapshot", 1_000, () -> copied() == 300);
+        assertEquals((1 << 20) - (300 * 101 - 1), budget.bytes);
+    }
 }

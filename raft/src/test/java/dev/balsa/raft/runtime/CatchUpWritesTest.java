@@ -84,4 +84,18 @@ class CatchUpWritesTest {
         lagging.store.failCopies(GROUP);
         cluster.runUntil("the voter catches up", 5_000, this::hasCaughtUp);
     }
+
+    @Test
+    void storeLearnsHowManyBytesTheVoterLacks() {
+        assertEquals(RECORDS * 101.0, (double) log.copyLagBytes.getLast(), 101);
+        assertFalse(log.copiesMayYield.contains(true), "only the target of a move yields");
+    }
+
+    @Test
+    void stopMovesUnfinishedCopiesToTheJournal() {
+        long copiedIndex = log.copies.getLast().index();
+        lagging.running().stop(GROUP, () -> {});
+        cluster.run(10);
+        assertEquals(copiedIndex, log.durable().size());
+    }
 }

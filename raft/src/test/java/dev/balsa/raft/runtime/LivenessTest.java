@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.SkippedForMutants;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
@@ -153,6 +154,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void sleepingListenersAreTickedAtAFixedRateOrWhenAsked() {
         Broker leader = start(2, 1_000);
         cluster.run(1_000);
@@ -172,6 +174,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void listenersThatDoNotPollAreTickedOnlyWhenAsked() {
         Broker leader = start(2, 300);
         leader.listeners.values().forEach(listener -> listener.isPolled = false);
@@ -188,6 +191,7 @@ class LivenessTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @SkippedForMutants
     void unpacedGroupFailsOverAsFastAsAnActiveOne(boolean isKilled) {
         RaftGroupId internal = new RaftGroupId(1_500);
         unpaced = Set.of(internal);
@@ -264,6 +268,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void returningBrokerCatchesUpWithoutAnElection() {
         Broker leader = start(7, 600);
         cluster.kill(leader);
@@ -284,6 +289,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void electionsArePacedAndWaitingClientsGoFirst() {
         Broker leader = start(8, 2_000);
         RaftGroupId consumed = new RaftGroupId(1_500);
@@ -306,6 +312,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void clientThatHasWaitedLongStillGoesFirst() {
         Broker leader = start(8, 2_000);
         RaftGroupId watched = new RaftGroupId(1_000);
@@ -321,6 +328,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void cutOffFollowerWithAWaitingClientIsTickedFirst() {
         start(8, 2_000);
         TestListener follower = waitLong(broker(3), new RaftGroupId(1_000));
@@ -354,6 +362,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void fullRestartElectsAllGroups() {
         start(9, 600);
 
@@ -427,6 +436,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void pastCongestionDoesNotRejectTheFirstWrite() {
         Broker leader = start(17, 1_000);
         leader.store.log(GROUP).setDiskState(new DiskState(DiskState.Capacity.CONGESTED, false, false));
@@ -445,6 +455,7 @@ class LivenessTest {
      * The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed.
      */
     @Test
+    @SkippedForMutants
     void deposedLeaderLosesItsLeaseWhileItsPingsGetResponses() {
         Broker leader = start(14, 2_000);
         cluster.dropped =
@@ -556,6 +567,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void firstWriteAfterUninterruptedReadsUnseatsNoLeader() {
         Broker leader = start(15, 1);
         RaftGroup group = leader.listener(GROUP).group;
@@ -578,6 +590,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void groupWhoseEntriesAreLostGetsAnotherLeader() {
         checkStuckGroup(RaftMessage::isData, 33_000);
     }
@@ -588,6 +601,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void entriesMayWaitLongerWhileThoseOfOtherGroupsArrive() {
         Broker leader = start(15, 2);
         cluster.dropped = message -> message.group().equals(GROUP)
@@ -689,6 +703,7 @@ class LivenessTest {
     }
 
     @Test
+    @SkippedForMutants
     void followerWithTheLongerLogTakesOverTheTurnOfTheFirstSuccessor() {
         Broker leader = start(8, 2_000);
         groups.forEach(leader.running()::prioritize);
@@ -707,6 +722,7 @@ class LivenessTest {
 
     /** Without refused connections, stickiness makes leases exclusive. */
     @Test
+    @SkippedForMutants
     void leasesNeverOverlapALaterLeaderUnderRandomLoss() {
         for (long seed = 1; seed <= Integer.getInteger("balsa.seeds", 10); seed++) {
             start(seed, 6, (int) (1 + seed % 2));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.SkippedForMutants;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(600)
 @ParameterizedClass(name = "on a shared thread: {0}")
 @ValueSource(booleans = {false, true})
+@SkippedForMutants
 class LoopDriverTest {
     private static final int THREADS = 4;
     private static final int PER_THREAD = 500;

@@ -32,8 +32,12 @@ final class MemoryLogStore implements LogStore, LogJournal {
         private int reads;
         private int termLookups;
         volatile boolean isBusy;
+        boolean yieldsLeadership;
+        Runnable onLargeEntry = () -> {};
         boolean acceptsCopies;
         boolean shouldCatchUpYield;
+        final List<Long> copyLagBytes = new ArrayList<>();
+        final List<Boolean> copiesMayYield = new ArrayList<>();
         final List<Entry> copies = new ArrayList<>();
         private DiskState disk = DiskState.HEALTHY;
 
@@ -104,6 +108,16 @@ final class MemoryLogStore implements LogStore, LogJournal {
         @Override
         public synchronized DiskState diskState() {
             return disk;
+        }
+
+        @Override
+        public void expectLargeEntry(int sizeBytes) {
+            onLargeEntry.run();
+        }
+
+        @Override
+        public boolean yieldsLeadership() {
+            return yieldsLeadership;
         }
 
         @Override
@@ -226,6 +240,8 @@ final class MemoryLogStore implements LogStore, LogJournal {
 
         @Override
         public boolean tryCopy(GroupLog log, List<Entry> entries, long lagBytes, boolean mayYield) {
+            ((Log) log).copyLagBytes.add(lagBytes);
+            ((Log) log).copiesMayYield.add(mayYield);
             return ((Log) log).acceptsCopies && ((Log) log).copies.addAll(entries);
         }
 

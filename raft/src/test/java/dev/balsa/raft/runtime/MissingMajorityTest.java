@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.SkippedForMutants;
 import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.TestCluster.Broker;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests groups without a majority, and their effect on the other groups of an event loop. The weak groups have replicas
  * on brokers 1 and 2, and the strong ones on 1, 3 and 4. Broker 1 leads all of them at first.
  */
+@SkippedForMutants
 class MissingMajorityTest {
     private static final List<RaftGroupId> WEAK = groups(1, 1_000);
     private static final List<RaftGroupId> STRONG = groups(1_001, 1_020);

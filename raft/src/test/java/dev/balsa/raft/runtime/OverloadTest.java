@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.SkippedForMutants;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.core.TestSettings;
@@ -90,6 +91,7 @@ class OverloadTest {
 
     /** The heartbeats of all groups would need four times the CPU time of each broker. */
     @Test
+    @SkippedForMutants
     void burstOfWritesToIdleGroupsCausesNoElection() {
         start(750, 0);
         long before = roleChanges();
@@ -138,6 +140,7 @@ class OverloadTest {
     }
 
     @Test
+    @SkippedForMutants
     void saturatedSurvivorsElectEachLostLeaderOnce() {
         int groups = 600;
         start(groups);

@@ -11,7 +11,11 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.TestSettings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests InstallSnapshot end to end, with and without application state. */
 class SnapshotInstallerTest {
@@ -293,5 +297,118 @@ class SnapshotInstallerTest {
         cluster.runUntil(
                 "pin is released", 5_000, () -> leader.listener(GROUP).group.pinnedIndex() == Long.MAX_VALUE);
         assertEquals(texts, lagging.listener(GROUP).texts());
+    }
+
+    /** Returns a broker that is down, and whose entries the others have deleted. */
+    private TestCluster.Broker leaveBehind(TestCluster cluster, TestCluster.Broker leader) {
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        produce(cluster, leader, 20);
+        removeEntries(cluster);
+        return lagging;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noStepOfAnInstallWaitsForATick(boolean hasState) {
+        TestCluster cluster = cluster(1, hasState);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        cluster.boot(lagging);
+        cluster.runUntil("the transfer starts", 1_000, () -> cluster.trace.indexOf("InstallSnapshot") >= 0);
+        cluster.runUntil("it ends", 15, () -> lagging.listener(GROUP).appliedIndex == 21);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read", "stage", "install"})
+    void stopAwaitsTheSnapshotTaskThatRuns(String task) {
+        TestCluster cluster = cluster(1, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        TestCluster.Broker busy = task.equals("read") ? leader : lagging;
+        busy.isBlockingIoPaused = !task.equals("install");
+        snapshots(lagging).onAllStaged = () -> busy.isBlockingIoPaused = true;
+        cluster.boot(lagging);
+        cluster.runUntil("the task starts", 1_000, () -> !busy.blockingIo.isEmpty());
+        assertEquals(OptionalLong.empty(), busy.listener(GROUP).group.leaderCommitIndex(cluster.nowNanos));
+
+        AtomicBoolean isStopped = new AtomicBoolean();
+        busy.running().stop(GROUP, () -> isStopped.set(true));
+        cluster.run(10);
+        assertFalse(isStopped.get());
+        assertEquals(0, snapshots(busy).closed, "a reader is not closed during a read");
+        busy.isBlockingIoPaused = false;
+        cluster.step();
+        assertTrue(isStopped.get());
+        assertEquals(snapshots(busy).opened, snapshots(busy).closed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void openSnapshotIsClosedWhenItsLeaderStopsOrResigns(boolean stops) {
+        TestCluster cluster = cluster(1, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        lagging.isBlockingIoPaused = true;
+        cluster.boot(lagging);
+        cluster.run(500);
+        assertEquals(List.of(1, 0), List.of(snapshots(leader).opened, snapshots(leader).closed));
+
+        if (stops) {
+            leader.running().stop(GROUP, () -> {});
+        }
+        cluster.lost = _ -> true;
+        cluster.run(1_200);
+        assertEquals(1, snapshots(leader).closed);
+    }
+
+    @Test
+    void transferThatStartsOverClosesItsFirstSnapshot() {
+        TestCluster cluster = cluster(1, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        cluster.boot(lagging);
+        cluster.runUntil(
+                "a chunk is staged", 1_000, () -> !snapshots(lagging).calls.isEmpty());
+        cluster.run(1);
+        cluster.kill(lagging);
+        cluster.boot(lagging);
+        cluster.runUntil(
+                "the follower has the state",
+                5_000,
+                () -> lagging.listener(GROUP).texts().equals(texts));
+        assertEquals(List.of(2, 2), List.of(snapshots(leader).opened, snapshots(leader).closed));
+    }
+
+    @Test
+    void logIsKeptUntilTheFilesOfTheSnapshotAreDurable() {
+        TestCluster cluster = cluster(1, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        List<Runnable> fetches = new ArrayList<>();
+        snapshots(lagging).fetches = fetches;
+        cluster.boot(lagging);
+        cluster.run(500);
+        assertEquals(0, lagging.store.log(GROUP).recovered().baseId().index());
+
+        fetches.getFirst().run();
+        cluster.runUntil(
+                "the follower has the state",
+                10,
+                () -> lagging.listener(GROUP).texts().equals(texts));
+    }
+
+    @Test
+    void snapshotIncludesTheEntriesAppliedSinceTheLogStart() {
+        TestCluster cluster = cluster(1, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = leaveBehind(cluster, leader);
+        produce(cluster, leader, 3);
+        cluster.boot(lagging);
+        cluster.runUntil(
+                "the follower has the state",
+                1_000,
+                () -> lagging.listener(GROUP).texts().equals(texts));
+        assertEquals(24, lagging.store.log(GROUP).recovered().baseId().index());
     }
 }

@@ -141,20 +141,22 @@ final class TestCluster {
                 broker.blockingIo::add,
                 broker.failures::add,
                 throttle);
-        MultiRaftHost host = MultiRaftHost.stepped(settings, dependencies);
-        broker.host = host;
+        broker.host = MultiRaftHost.stepped(settings, dependencies);
+        broker.store.groups().forEach(log -> start(broker, log));
+    }
+
+    /** Starts one replica with a new listener. */
+    void start(Broker broker, GroupLog log) {
         RaftSettings raft = broker.id == preferredLeader ? raftSettings.withFirstElectionTicks(2) : raftSettings;
-        for (GroupLog log : broker.store.groups()) {
-            TestSnapshots snapshots = broker.snapshots.get(log.descriptor().group());
-            long appliedIndex = snapshots == null ? 0 : snapshots.appliedIndex();
-            host.start(log, raft, new TestEntries(), appliedIndex, group -> {
-                TestListener listener = new TestListener(group, appliedIndex, snapshots);
-                listener.usesSessions = usesSessions;
-                listener.isPaced = !unpaced.contains(group.id());
-                broker.listeners.put(group.id(), listener);
-                return listener;
-            });
-        }
+        TestSnapshots snapshots = broker.snapshots.get(log.descriptor().group());
+        long appliedIndex = snapshots == null ? 0 : snapshots.appliedIndex();
+        broker.running().start(log, raft, new TestEntries(), appliedIndex, group -> {
+            TestListener listener = new TestListener(group, appliedIndex, snapshots);
+            listener.usesSessions = usesSessions;
+            listener.isPaced = !unpaced.contains(group.id());
+            broker.listeners.put(group.id(), listener);
+            return listener;
+        });
     }
 
     /** Crashes the broker. Its peers see a connection reset immediately. */

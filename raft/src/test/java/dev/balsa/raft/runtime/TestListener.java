@@ -31,6 +31,7 @@ final class TestListener implements GroupListener {
     long durableIndex;
     int ticks;
     boolean rejectsSnapshots;
+    long sleepNanos = Long.MAX_VALUE;
     boolean isIdle;
     boolean isPolled = true;
     boolean hasWaitingClients;
@@ -113,7 +114,7 @@ final class TestListener implements GroupListener {
 
     @Override
     public NextTick nextTick(long nowNanos) {
-        return new NextTick(Long.MAX_VALUE, isIdle, isPolled);
+        return new NextTick(sleepNanos, isIdle, isPolled);
     }
 
     @Override

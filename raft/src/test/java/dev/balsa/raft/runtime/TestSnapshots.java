@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 final class TestSnapshots implements GroupSnapshots {
     final List<String> calls = new ArrayList<>();
     Runnable onAllStaged = () -> {};
+    /** Null unless the state has files, which it fetches after the last chunk. */
+    @Nullable
+    List<Runnable> fetches;
+
     int failingOpens;
     boolean failsStaging;
     boolean isDiskFull;
@@ -122,6 +126,11 @@ final class TestSnapshots implements GroupSnapshots {
         installedAt = snapshot;
         staged = new byte[0];
         stagedFor = null;
+    }
+
+    @Override
+    public boolean fetchFiles(Runnable whenDurable) {
+        return fetches != null && fetches.add(whenDurable);
     }
 
     private void requireSpace() throws IOException {

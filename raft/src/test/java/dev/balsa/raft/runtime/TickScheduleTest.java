@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TickScheduleTest {
@@ -69,5 +71,45 @@ class TickScheduleTest {
 
         assertEquals(5, ticks.due(5 * TICK));
         assertEquals(1, ticks.due(100 * TICK));
+    }
+
+    @Test
+    void delayBeyondTheCatchUpLimitIsAPause() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        assertEquals(3, ticks.due(3 * TICK));
+        ticks.onEventsProcessed(7 * TICK - 1, false);
+        assertFalse(ticks.pollPause());
+        ticks.onEventsProcessed(10 * TICK - 1, false);
+        assertTrue(ticks.pollPause());
+        assertFalse(ticks.hasBacklog());
+    }
+
+    @Test
+    void pauseKeepsTheDeferredTicks() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        ticks.deferUntil(3);
+        assertEquals(3, ticks.due(100 * TICK));
+    }
+
+    @Test
+    void lagIsReportedOnceForEveryThreeTicks() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        assertEquals(
+                List.of(3, 6, 9),
+                IntStream.rangeClosed(1, 10)
+                        .filter(i -> ticks.pollLag(i * TICK))
+                        .boxed()
+                        .toList());
+    }
+
+    @Test
+    void overwrittenTickStartsNoLease() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        for (int i = 1; i < 1024; i++) {
+            ticks.advance(i * TICK);
+        }
+        assertTrue(ticks.isInHistory(0));
+        ticks.advance(1024 * TICK);
+        assertFalse(ticks.isInHistory(0));
     }
 }
