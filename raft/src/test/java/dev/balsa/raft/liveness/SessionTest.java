@@ -475,4 +475,17 @@ class SessionTest {
         }
         return repeatedAt;
     }
+
+    @Test
+    void replicaThatFindsALeaderStopsProbingAbsentVoters() {
+        GroupLiveness waiting = follower.start(3);
+        assertFalse(waiting.isAbsent(OTHER));
+        follower.tick(10);
+        waiting.awaitMajority(List.of(FOLLOWER, OTHER));
+        waiting.join(LEADER, leading.endpoint(), TERM, true);
+        follower.tick(102);
+        follower.take();
+        follower.tick(8);
+        assertEquals(0, pings());
+    }
 }
