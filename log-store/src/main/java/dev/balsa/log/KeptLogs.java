@@ -48,16 +48,25 @@ public final class KeptLogs {
 
     /** Returns the directories of the diverged logs that have been dropped, until an operator removes them. */
     public List<Path> divergedOrphans() throws IOException {
-        List<Path> diverged = new ArrayList<>();
+        return orphans(StoreLayout.DIVERGED_MARK);
+    }
+
+    /** As {@link #divergedOrphans}, for the logs that could not be compared. */
+    public List<Path> unverifiedOrphans() throws IOException {
+        return orphans(StoreLayout.UNVERIFIED_MARK);
+    }
+
+    private List<Path> orphans(String mark) throws IOException {
+        List<Path> marked = new ArrayList<>();
         for (StoreLayout layout : layouts) {
             for (String name : io.exists(layout.orphans()) ? io.list(layout.orphans()) : List.<String>of()) {
                 Path directory = layout.orphans().resolve(name);
-                if (io.isDirectory(directory) && io.exists(directory.resolve(StoreLayout.DIVERGED_MARK))) {
-                    diverged.add(directory);
+                if (io.isDirectory(directory) && io.exists(directory.resolve(mark))) {
+                    marked.add(directory);
                 }
             }
         }
-        return diverged;
+        return marked;
     }
 
     private void mark(GroupLog log, String name, String reason) throws IOException {

@@ -3,6 +3,7 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.replication.reassignment.ReplicaRelease;
@@ -10,13 +11,15 @@ import dev.balsa.broker.replication.reassignment.ReplicaRelease.Outcome;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.log.directory.StoreLayout;
+import dev.balsa.log.store.OrphanInspection;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.simulation.engine.InvariantViolation;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -105,6 +108,45 @@ class DivergedReplicaTest {
         cluster.awaitHealthy();
         assertTrue(holds(cluster.broker(3), "orphans/t-0", "before"));
         assertTrue(cluster.via(3).health().getWarningsList().toString().contains("moved to orphans/"));
+        cluster.stop(3);
+        cluster.start(3);
+        cluster.awaitHealthy();
+        assertTrue(cluster.via(3).health().getWarningsList().toString().contains("orphans/t-0 holds a halted replica"));
+    }
+
+    @Test
+    void replacedLeaderTakesNoEntryOfItsOwnForADivergence() {
+        cluster.eventually(() -> cluster.via(1).transferLeadership("t", 0, 1));
+        cluster.awaitHealthy();
+        cluster.cut(2, 1);
+        cluster.cut(3, 1);
+        var _ = cluster.flood("t", 1, 100, 10);
+        while (status(1).lastIndex() == status(1).commitIndex()
+                && cluster.elapsed().toMinutes() < 2) {
+            cluster.advance(Duration.ofMillis(5));
+        }
+
+        assertInstanceOf(
+                Outcome.Rejected.class, release(status(1).lastIndex(), status(1).term()));
+    }
+
+    @Test
+    void recoveryNamesTheRemedyForADivergedSurvivor() throws IOException {
+        splitTheGroup();
+        awaitDivergence(1, "topics/t-0");
+        cluster.kill(2, 3);
+
+        var failure =
+                assertThrows(InvariantViolation.class, () -> cluster.via(1).recover(2, 3));
+        assertTrue(failure.getMessage().contains("delete the file `diverged`"), failure::getMessage);
+
+        cluster.stop(1);
+        cluster.broker(1).disk().delete(cluster.broker(1).path("topics/t-0/diverged"));
+        cluster.broker(1).launch();
+        cluster.via(1).recover(2, 3);
+        assertEquals(
+                List.of("before", "only on the majority"),
+                cluster.retry(() -> cluster.via(1).values("t", 0)));
     }
 
     @Test
@@ -153,17 +195,12 @@ class DivergedReplicaTest {
     }
 
     private static boolean holds(ScriptedBroker broker, String directory, String value) throws IOException {
-        for (String name : broker.disk().list(broker.path(directory))) {
-            try (var file = broker.disk().open(broker.path(directory).resolve(name))) {
-                var bytes = ByteBuffer.allocate((int) file.size());
-                file.read(bytes, 0);
-                if (name.endsWith(".log") && new String(bytes.array(), StandardCharsets.ISO_8859_1).contains(value)) {
-                    return true;
-                }
-            }
-        }
-
-        return false;
+        List<String> batches = new ArrayList<>();
+        OrphanInspection.open(broker.disk(), broker.path(directory))
+                .orElseThrow()
+                .batches(batch -> batches.add(
+                        StandardCharsets.ISO_8859_1.decode(batch.payload()).toString()));
+        return batches.stream().anyMatch(batch -> batch.contains(value));
     }
 
     private void awaitDivergence(int broker, String text) {

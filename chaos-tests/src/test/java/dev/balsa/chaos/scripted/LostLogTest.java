@@ -103,6 +103,29 @@ class LostLogTest {
         assertComplete(1, 2, 3);
     }
 
+    @Test
+    void recoveryContinuesFromTheLearnerThatHasCopiedMost() {
+        createTopicOn(List.of(4), Map.of());
+        write(30);
+        cluster.limitRate(4, 1, 6_000);
+        cluster.limitRate(4, 2, 24_000);
+        cluster.via(3).startReassignment("t", 0, List.of(1, 2));
+        stepUntil(() -> cluster.broker(2).runsReplica("t-0") && status(2).commitIndex() > 15);
+        cluster.kill(4);
+        cluster.heal();
+        cluster.advance(Duration.ofSeconds(10));
+        assertTrue(status(2).configuration().voters().isEmpty() && status(1).lastIndex() < 15);
+
+        cluster.via(3).recover(4);
+
+        cluster.await(
+                "both replicas vote", () -> status(1).isVoter() && status(2).isVoter());
+        List<String> values = cluster.retry(() -> cluster.via(1).values("t", 0));
+        assertEquals(
+                acknowledged.subList(0, 14),
+                values.stream().limit(14).map(String::strip).toList());
+    }
+
     /** Forbidding only the campaign would leave this hole. */
     @Test
     void returningReplicaGivesNoVoteToOneThatMissedItsRemoval() {

@@ -43,7 +43,8 @@ import picocli.CommandLine.Option;
         name = "dump",
         description = {
             "Prints the journal's frames and records, and the segments of each partition.",
-            "Entries after the last checkpoint are in the journal; --records includes them."
+            "Entries after the last checkpoint are in the journal; --records includes them.",
+            "With --records, DIR can also be the directory of a former replica in orphans/."
         },
         footer = {"", "Example:", "  balsa log dump /var/lib/balsa --partition logs-0 --entries"})
 final class DumpCommand implements Callable<Integer> {
@@ -69,7 +70,11 @@ final class DumpCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        directory.forEach(this::show);
+        if (records) {
+            directory.forEach(this::show, orphan -> orphan.batches(batch -> records(orphan.name(), batch)));
+        } else {
+            directory.forEach(this::show);
+        }
         if (!lostManifests.isEmpty()) {
             throw new CommandFailure(
                     ExitCode.FAILED,
@@ -267,16 +272,16 @@ final class DumpCommand implements Callable<Integer> {
         PrefixInspection compacted = store.compacted(replica);
         compacted.manifestProblem().ifPresent(lostManifests::add);
         for (CompactedFile file : compacted.prefix().files()) {
-            compacted.batches(file, batch -> records(replica, batch));
+            compacted.batches(file, batch -> records(replica.name(), batch));
         }
         store.entries(replica, entry -> {
             if (EntryFrame.baseOffset(entry) >= compacted.prefix().endOffset()) {
-                records(replica, StoredEntry.of(entry));
+                records(replica.name(), StoredEntry.of(entry));
             }
         });
     }
 
-    private void records(Replica replica, StoredEntry entry) throws IOException {
+    private void records(String partition, StoredEntry entry) throws IOException {
         if (entry.header().kind() != EntryKind.DATA || entry.header().isGap() || terminal.hasOutputFailed()) {
             return;
         }
@@ -286,30 +291,30 @@ final class DumpCommand implements Callable<Integer> {
             while (reader.hasNext()) {
                 BatchRecord record = reader.next();
                 if (terminal.isJson()) {
-                    printJson(replica, record);
+                    printJson(partition, record);
                     continue;
                 }
-                terminal.out().print(replica.name() + "\t" + record.offset());
+                terminal.out().print(partition + "\t" + record.offset());
                 printField(record.key());
                 printField(record.value());
                 terminal.line("");
             }
         } catch (InvalidBatchException e) {
             throw new IOException(
-                    "Corrupt record batch in " + replica.name() + " at index "
+                    "Corrupt record batch in " + partition + " at index "
                             + entry.header().index() + ": " + e.getMessage(),
                     e);
         }
     }
 
-    private void printJson(Replica replica, BatchRecord record) throws IOException {
-        int hyphen = replica.name().lastIndexOf('-');
+    private void printJson(String partition, BatchRecord record) throws IOException {
+        int hyphen = partition.lastIndexOf('-');
         List<Header> headers = record.headers().stream()
                 .map(header -> new Header(header.key(), bytes(header.value())))
                 .toList();
         new RecordJson(
-                        replica.name().substring(0, hyphen),
-                        Integer.parseInt(replica.name().substring(hyphen + 1)),
+                        partition.substring(0, hyphen),
+                        Integer.parseInt(partition.substring(hyphen + 1)),
                         record.offset(),
                         record.timestampMs(),
                         bytes(record.key()),

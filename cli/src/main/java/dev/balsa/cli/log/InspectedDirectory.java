@@ -1,6 +1,9 @@
 package dev.balsa.cli.log;
 
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ExitCode;
 import dev.balsa.log.io.ReadOnlyFileIo;
+import dev.balsa.log.store.OrphanInspection;
 import dev.balsa.log.store.StoreInspection;
 import dev.balsa.log.store.StoreInspection.Replica;
 import java.io.IOException;
@@ -32,11 +35,42 @@ final class InspectedDirectory {
         void visit(StoreInspection store) throws IOException;
     }
 
+    /** An action on the directory of a former replica. */
+    @FunctionalInterface
+    interface OrphanVisitor {
+        void visit(OrphanInspection orphan) throws IOException;
+    }
+
     void forEach(Visitor visitor) throws IOException {
+        forEach(visitor, orphan -> {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the directory holds only a former replica of " + orphan.name(),
+                    "read it with `balsa log dump --records`");
+        });
+    }
+
+    /** Fails if a partition was selected that none of the directories has. */
+    void forEach(Visitor visitor, OrphanVisitor orphanVisitor) throws IOException {
+        boolean isFound = partition == null;
         for (Path directory : directories) {
-            try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), directory)) {
-                visitor.visit(store);
+            OrphanInspection orphan =
+                    OrphanInspection.open(new ReadOnlyFileIo(), directory).orElse(null);
+            if (orphan == null) {
+                try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), directory)) {
+                    isFound = isFound || !replicas(store).isEmpty();
+                    visitor.visit(store);
+                }
+            } else if (partition == null || partition.equals(orphan.name())) {
+                isFound = true;
+                orphanVisitor.visit(orphan);
             }
+        }
+        if (!isFound) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "no replica of " + partition + " is in " + directories,
+                    "check the name, or pass the directory in orphans/ if the replica has moved there");
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.cli.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -146,6 +147,24 @@ class LogCommandTest {
             }
         }
         return fingerprint;
+    }
+
+    @Test
+    void readsAFormerReplicaOnlyOutsideTheTopics() throws IOException {
+        Path current = directory.resolve("topics/logs-0");
+        assertNotEquals(0, run("dump", "--records", current.toString()).exitCode());
+
+        Path orphan = Files.move(current, temporary.resolve("logs-0"));
+
+        assertEquals(0, run("dump", "--records", orphan.toString()).exitCode());
+        assertNotEquals(0, run("verify", orphan.toString()).exitCode());
+    }
+
+    @Test
+    void failsForAPartitionThatIsNotThere() {
+        assertNotEquals(
+                0,
+                run("dump", "--records", "-p", "logs-1", directory.toString()).exitCode());
     }
 
     @Test

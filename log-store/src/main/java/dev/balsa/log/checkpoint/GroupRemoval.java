@@ -30,6 +30,13 @@ public final class GroupRemoval {
 
     public void begin(ReplicaLog group, CompletableFuture<Void> done) {
         replicas.drop(group);
+        try {
+            replicas.completeIfMarked(group);
+        } catch (IOException e) {
+            // Without a drop record the log is still there after a restart.
+            done.completeExceptionally(new IOException("cannot complete the files of " + group + ": " + e, e));
+            return;
+        }
         ControlRequest.Drop request = new ControlRequest.Drop(group, new CompletableFuture<>());
         removals.add(new Removal(group, request.done(), done));
         commit.enqueue(request);

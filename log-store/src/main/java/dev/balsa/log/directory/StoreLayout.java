@@ -1,6 +1,5 @@
 package dev.balsa.log.directory;
 
-import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -126,13 +125,6 @@ public record StoreLayout(Path root) {
     /** Durably moves a dropped group's directory aside, then deletes it unless it is marked. */
     public void removeDirectory(FileIo io, Path directory, RaftGroupId group) throws IOException {
         if (isMarked(io, directory)) {
-            // The journal no longer backs the segments.
-            for (String name : io.list(directory)) {
-                try (FileHandle file = io.open(directory.resolve(name))) {
-                    file.force();
-                }
-            }
-            io.syncDirectory(directory);
             moveAside(io, directory, orphans());
         }
         Path trash = droppedGroup(group);

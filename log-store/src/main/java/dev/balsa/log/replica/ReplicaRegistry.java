@@ -160,9 +160,7 @@ public final class ReplicaRegistry {
     /** Deletes the files of a dropped group, whose drop record must be durable. */
     public void delete(ReplicaLog group) throws IOException {
         RaftGroupId id = group.descriptor().group();
-        if (StoreLayout.isMarked(io, layout.group(group.descriptor()))) {
-            storeTail(group);
-        }
+
         group.segments().close();
         group.compacted().close();
         group.tail().clear();
@@ -170,9 +168,23 @@ public final class ReplicaRegistry {
         droppedGroups.remove(id);
     }
 
+    /**
+     * Makes the files of a marked log complete without the journal. Call it after {@link #drop}, and before the drop
+     * record is written: until then, recovery discards what this adds to the segments.
+     */
+    public void completeIfMarked(ReplicaLog group) throws IOException {
+        Path directory = layout.group(group.descriptor());
+        if (!StoreLayout.isMarked(io, directory)) {
+            return;
+        }
+        storeTail(group);
+        group.segments().closeForKeeping();
+    }
+
     /** A replica learns of a commit late, so the entries that only the journal has may have been acknowledged too. */
-    private static void storeTail(ReplicaLog group) throws IOException {
+    private void storeTail(ReplicaLog group) throws IOException {
         try {
+            createDirectory(group);
             EntryTail tail = group.tail();
             EntryTail.Front front;
             while (!(front = tail.front(group.segments(), Long.MAX_VALUE, TAIL_BATCH_BYTES))

@@ -555,6 +555,22 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /** Releases the files; unsynced data may be lost. Reads in flight complete normally. */
+    /** Closes the log, and makes its files durable and free of any bytes after the last entry. */
+    public void closeForKeeping() throws IOException {
+        SegmentPosition end = end();
+        close();
+        for (String name : directory.io.list(directory.path())) {
+            try (FileHandle file = directory.io.open(directory.path().resolve(name))) {
+                if (end.segmentNumber() >= 0
+                        && SegmentNames.number(name, SegmentNames.LOG_SUFFIX) == end.segmentNumber()) {
+                    file.truncate(end.filePosition());
+                }
+                file.force();
+            }
+        }
+        directory.io.syncDirectory(directory.path());
+    }
+
     @Override
     public void close() throws IOException {
         while (!rolled.isEmpty()) {

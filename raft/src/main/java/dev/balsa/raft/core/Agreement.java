@@ -6,7 +6,7 @@ public enum Agreement {
     MATCHES,
     /** The leader should have the entry and lacks it, so the logs have diverged. */
     CONFLICTS,
-    /** The entry is from a later term. The leader has been replaced, or leads a diverged copy of the group. */
+    /** A later leader has committed the entry. This one has been replaced, or leads a diverged copy of the group. */
     AHEAD,
     /** The leader cannot tell, because its entry at that index is deleted or corrupt. */
     UNKNOWN

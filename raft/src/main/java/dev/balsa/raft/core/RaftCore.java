@@ -573,7 +573,9 @@ public final class RaftCore {
     public Agreement compareCommitted(EntryId entry) {
         EntryId base = state.log.base();
         if (entry.index() > state.commitIndex()) {
-            return entry.term() > state.term() ? Agreement.AHEAD : Agreement.CONFLICTS;
+            // A successor may have committed an entry of this term that this leader still takes for uncommitted.
+            boolean isOwn = entry.term() == state.term() && entry.index() <= state.log.lastIndex();
+            return isOwn || entry.term() > state.term() ? Agreement.AHEAD : Agreement.CONFLICTS;
         }
         if (entry.index() == 0) {
             return Agreement.MATCHES;

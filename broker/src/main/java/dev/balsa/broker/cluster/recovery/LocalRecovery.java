@@ -173,7 +173,8 @@ public final class LocalRecovery {
             return Futures.failed(
                     ErrorReason.NO_LEADER,
                     "broker " + self.brokerId() + " has stopped its halted or diverged replicas of " + unseen
-                            + "; try again. If this persists, follow the advice of `balsa cluster health` on those replicas, or restart that broker");
+                            + "; try again. If this persists, restart that broker; to recover from a diverged replica, first"
+                            + " delete the file `diverged` in its directory");
         }
         var survivors = replicas.stream().map(this::survivor).toList();
         return Futures.allDone(survivors)

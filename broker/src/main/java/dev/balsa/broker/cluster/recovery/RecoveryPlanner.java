@@ -92,13 +92,22 @@ final class RecoveryPlanner {
     }
 
     /**
-     * Whether a sole voter has yet to commit in its term, in which case its forced configuration may not be durable.
+     * Whether a recovered group has yet to commit in its new term, in which case its forced configuration may not be durable.
      */
     boolean isElectionPending() {
         return survivors.values().stream()
-                .flatMap(List::stream)
-                .anyMatch(replica ->
-                        replica.isVoter() && replica.voters().size() == 1 && !replica.serving() && !replica.halted());
+                .anyMatch(replicas -> replicas.stream()
+                        .anyMatch(replica -> !replica.serving() && !replica.halted() && wasForced(replica, replicas)));
+    }
+
+    /** Whether the replica may be the source of a recovery. */
+    private boolean wasForced(Survivor replica, List<Survivor> replicas) {
+        if (replica.isVoter() && replica.voters().size() == 1) {
+            return true;
+        }
+        return replica.term() >= baseTerm() + TERM_GAP
+                && canLead(replica, replicas)
+                && replicas.stream().noneMatch(Survivor::serving);
     }
 
     /** The Raft groups without a live majority, the metadata group first. */
@@ -217,6 +226,11 @@ final class RecoveryPlanner {
         List<Survivor> created = replicas.stream()
                 .filter(replica -> hosts.contains(replica.id().brokerId()))
                 .toList();
+        // The initial configuration is in no log, so learners can have records before they have a configuration.
+        if (replicas.stream().anyMatch(replica -> replica.tail().last().index() > 0)) {
+            Survivor source = source(replicas);
+            return Optional.of(new LostGroup(name, lostVoters, source, force(source, replicas)));
+        }
         RecoveryStep step;
         if (hosts.isEmpty()) {
             step = reassign(partition);

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The replicas that have committed an entry which their leader lacks. Balsa cannot tell which side is right, so such a
  * replica never runs again and its files are never deleted. It is reported until an operator has removed them, also
- * after a restart and after the partition has moved to another broker.
+ * after a restart and after the partition has moved to another broker. The files of a replica that its leader could
+ * not compare are reported in the same way, as a warning.
  *
  * <p>The public methods are thread-safe. All others run on the worker of {@link ReplicaLifecycle}, or before it starts.
  */
@@ -36,6 +37,7 @@ public final class DivergedReplicas {
     private final Map<RaftGroupId, Divergence> unmarked = new TreeMap<>();
 
     private volatile List<Path> orphans = List.of();
+    private volatile List<Path> unverified = List.of();
 
     DivergedReplicas(KeptLogs files) {
         this.files = files;
@@ -49,8 +51,17 @@ public final class DivergedReplicas {
                         + " those files in orphans/");
         Stream<String> ofOrphans = orphans.stream()
                 .map(directory -> directory + " holds a former replica with committed records that its leader lacked;"
-                        + " save them with `balsa log dump --records`, and then delete that directory");
+                        + " save them with `balsa log dump --records " + directory + "`, and then delete it");
         return Stream.concat(ofHosted, ofOrphans).limit(MAX_REPORTED).toList();
+    }
+
+    /** Describes a few of the former replicas that may or may not have diverged. */
+    public List<String> unverifiedReports() {
+        return unverified.stream()
+                .limit(MAX_REPORTED)
+                .map(directory -> directory + " holds a halted replica whose records the leader could not compare with"
+                        + " its own; read them with `balsa log dump --records " + directory + "`, and then delete it")
+                .toList();
     }
 
     /** Returns the Raft groups whose replica on this broker has diverged. */
@@ -81,7 +92,8 @@ public final class DivergedReplicas {
     void requireIntactMetadata(GroupLog log) throws IOException {
         if (files.hasDiverged(log)) {
             throw new IOException("the metadata log in " + files.directory(log) + " has committed entries that the"
-                    + " active controller lacks; keep this data directory, and start the broker with an empty one");
+                    + " active controller lacks. Keep this data directory, and empty no other one yet: choose a side as"
+                    + " in \"Resolve a divergence\" of docs/guides/disk-faults.md");
         }
     }
 
@@ -108,13 +120,14 @@ public final class DivergedReplicas {
 
     /** Whether there is nothing that {@link #refresh} could change. Thread-safe. */
     boolean isEmpty() {
-        return hosted.isEmpty() && orphans.isEmpty();
+        return hosted.isEmpty() && orphans.isEmpty() && unverified.isEmpty();
     }
 
     /** Writes the missing marks, and notices the directories that an operator has deleted. */
     void refresh() {
         try {
             orphans = files.divergedOrphans();
+            unverified = files.unverifiedOrphans();
             for (Divergence divergence : List.copyOf(unmarked.values())) {
                 files.markDiverged(divergence.log(), divergence.cause());
                 unmarked.remove(divergence.log().descriptor().group());

@@ -418,6 +418,7 @@ public final class HaltRecovery {
                 dependencies.logs().keptLogs().markUnverified(old, replica.history.describe());
             }
             owner.discard(replica.group);
+            diverged.refresh();
             replica.log = null;
             replica.lastCommitted = EntryId.ZERO;
             PartitionAssignment assignment = placement(replica.group);
