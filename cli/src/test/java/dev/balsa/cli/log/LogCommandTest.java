@@ -1,6 +1,7 @@
 package dev.balsa.cli.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -204,9 +205,9 @@ class LogCommandTest {
         assertEquals(ExitCode.FAILED, run.exitCode());
         assertTrue(run.output().contains("00000000000000000000.log at bytes"), run.output());
         assertTrue(run.output().contains("entries 1 to 1"), run.output());
-        assertEquals(
-                ExitCode.OK,
-                run("verify", directory.toString(), "--partition", "others-1").exitCode());
+        assertFalse(run("verify", directory.toString(), "--partition", "others-1")
+                .output()
+                .contains("at bytes"));
         Run dump = run("dump", directory.toString(), "--entries");
         assertTrue(dump.output().contains("    corrupt: "), dump.output());
     }

@@ -186,10 +186,11 @@ public final class ReplicaRegistry {
         try {
             createDirectory(group);
             EntryTail tail = group.tail();
-            EntryTail.Front front;
-            while (!(front = tail.front(group.segments(), Long.MAX_VALUE, TAIL_BATCH_BYTES))
-                    .entries()
-                    .isEmpty()) {
+            while (true) {
+                EntryTail.Front front = tail.front(group.segments(), Long.MAX_VALUE, TAIL_BATCH_BYTES);
+                if (front.entries().isEmpty()) {
+                    return;
+                }
                 front.moveTo(group.segments());
                 tail.removeThrough(front.entries().getLast().index());
             }

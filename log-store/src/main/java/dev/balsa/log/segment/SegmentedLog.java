@@ -554,7 +554,6 @@ public final class SegmentedLog implements AutoCloseable {
         return view.termAtOffset(offset);
     }
 
-    /** Releases the files; unsynced data may be lost. Reads in flight complete normally. */
     /** Closes the log, and makes its files durable and free of any bytes after the last entry. */
     public void closeForKeeping() throws IOException {
         SegmentPosition end = end();
@@ -571,6 +570,7 @@ public final class SegmentedLog implements AutoCloseable {
         directory.io.syncDirectory(directory.path());
     }
 
+    /** Releases the files; unsynced data may be lost. Reads in flight complete normally. */
     @Override
     public void close() throws IOException {
         while (!rolled.isEmpty()) {

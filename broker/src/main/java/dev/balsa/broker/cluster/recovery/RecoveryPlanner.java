@@ -92,7 +92,8 @@ final class RecoveryPlanner {
     }
 
     /**
-     * Whether a recovered group has yet to commit in its new term, in which case its forced configuration may not be durable.
+     * Whether a recovered group has yet to commit in its new term, in which case its forced configuration may not
+     * be durable.
      */
     boolean isElectionPending() {
         return survivors.values().stream()

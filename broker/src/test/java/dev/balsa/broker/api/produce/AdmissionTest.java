@@ -345,7 +345,7 @@ class AdmissionTest {
         return samples.get(metric).stream().map(Samples.Sample::value).toList();
     }
 
-    /** Runs the action after the next round has taken its writes, and before it has started those queued from now on. */
+    /** Runs the action after the next round has taken its writes, and before it starts those queued from now on. */
     private void duringNextRound(Runnable action) {
         var key = new WaitingWrites.Key(new ClientMemory.Shares(), "first", new WritePipeline());
         assertTrue(queue.tryAdd(new WaitingWrites.Write(key, 1, world.clock.inMs(60_000), _ -> action.run())));
