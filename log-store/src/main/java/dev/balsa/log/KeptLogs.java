@@ -1,6 +1,5 @@
 package dev.balsa.log;
 
-import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.runtime.GroupLog;
@@ -10,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 
 /**
@@ -18,49 +18,55 @@ import java.util.function.Function;
  * All methods block, and a log must not be running while it is marked.
  */
 public final class KeptLogs {
-    private final FileIo io;
-    private final List<StoreLayout> layouts;
-    private final Function<GroupLog, StoreLayout> layoutOf;
+    /** The names of the marks. */
+    public static final String DIVERGED_MARK = "diverged";
 
-    KeptLogs(FileIo io, List<StoreLayout> layouts, Function<GroupLog, StoreLayout> layoutOf) {
+    public static final String UNVERIFIED_MARK = "unverified";
+
+    private final FileIo io;
+    private final List<Path> orphanRoots;
+    private final Function<GroupLog, Path> directoryOf;
+
+    /** @param orphanRoots the {@code orphans/} of each data directory */
+    KeptLogs(FileIo io, List<Path> orphanRoots, Function<GroupLog, Path> directoryOf) {
         this.io = io;
-        this.layouts = List.copyOf(layouts);
-        this.layoutOf = layoutOf;
+        this.orphanRoots = List.copyOf(orphanRoots);
+        this.directoryOf = directoryOf;
     }
 
     public Path directory(GroupLog log) {
-        return layoutOf.apply(log).group(log.descriptor());
+        return directoryOf.apply(log);
     }
 
     /** Durably marks a log that could not be compared with its leader's. The reason is written for operators. */
     public void markUnverified(GroupLog log, String reason) throws IOException {
-        mark(log, StoreLayout.UNVERIFIED_MARK, reason);
+        mark(log, UNVERIFIED_MARK, reason);
     }
 
     /** Durably marks a log with a committed entry that its leader lacks. The reason is written for operators. */
     public void markDiverged(GroupLog log, String reason) throws IOException {
-        mark(log, StoreLayout.DIVERGED_MARK, reason);
+        mark(log, DIVERGED_MARK, reason);
     }
 
     public boolean hasDiverged(GroupLog log) throws IOException {
-        return io.exists(directory(log).resolve(StoreLayout.DIVERGED_MARK));
+        return io.exists(directory(log).resolve(DIVERGED_MARK));
     }
 
     /** Returns the directories of the diverged logs that have been dropped, until an operator removes them. */
     public List<Path> divergedOrphans() throws IOException {
-        return orphans(StoreLayout.DIVERGED_MARK);
+        return orphans(DIVERGED_MARK);
     }
 
     /** As {@link #divergedOrphans}, for the logs that could not be compared. */
     public List<Path> unverifiedOrphans() throws IOException {
-        return orphans(StoreLayout.UNVERIFIED_MARK);
+        return orphans(UNVERIFIED_MARK);
     }
 
     private List<Path> orphans(String mark) throws IOException {
         List<Path> marked = new ArrayList<>();
-        for (StoreLayout layout : layouts) {
-            for (String name : io.exists(layout.orphans()) ? io.list(layout.orphans()) : List.<String>of()) {
-                Path directory = layout.orphans().resolve(name);
+        for (Path root : orphanRoots) {
+            for (String name : io.exists(root) ? io.list(root) : List.<String>of()) {
+                Path directory = root.resolve(name);
                 if (io.isDirectory(directory) && io.exists(directory.resolve(mark))) {
                     marked.add(directory);
                 }
@@ -70,7 +76,7 @@ public final class KeptLogs {
     }
 
     private void mark(GroupLog log, String name, String reason) throws IOException {
-        StoreLayout layout = layoutOf.apply(log);
+
         Path directory = directory(log);
         io.createDirectories(directory);
         Path mark = directory.resolve(name);
@@ -80,6 +86,6 @@ public final class KeptLogs {
             file.force();
         }
         io.syncDirectory(directory);
-        io.syncDirectory(layout.topics());
+        io.syncDirectory(Objects.requireNonNull(directory.getParent()));
     }
 }

@@ -45,9 +45,10 @@ public final class LogDirectories implements LogStore {
         this.stores = List.copyOf(stores);
         this.keptLogs = new KeptLogs(
                 io,
-                stores.stream().map(LogDirectories::layoutOf).toList(),
-                log -> layoutOf(Objects.requireNonNull(storeOf(log.descriptor().group()), "the log has been dropped")));
-        this.rebuildMarks = new RebuildMarks(io, layoutOf(stores.getFirst()));
+                stores.stream().map(store -> layoutOf(store).orphans()).toList(),
+                log -> layoutOf(Objects.requireNonNull(storeOf(log.descriptor().group()), "the log has been dropped"))
+                        .group(log.descriptor()));
+        this.rebuildMarks = new RebuildMarks(io, stores.getFirst().directory());
         requireDistinct(this.stores);
     }
 

@@ -1,6 +1,5 @@
 package dev.balsa.log;
 
-import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
@@ -13,11 +12,11 @@ import java.nio.file.Path;
  */
 public final class RebuildMarks {
     private final FileIo io;
-    private final StoreLayout layout;
+    private final Path root;
 
-    RebuildMarks(FileIo io, StoreLayout layout) {
+    RebuildMarks(FileIo io, Path root) {
         this.io = io;
-        this.layout = layout;
+        this.root = root;
     }
 
     /** Returns once the mark is durable. */
@@ -25,7 +24,7 @@ public final class RebuildMarks {
         if (!contains(group)) {
             io.create(file(group)).close();
         }
-        io.syncDirectory(layout.root());
+        io.syncDirectory(root);
     }
 
     public boolean contains(RaftGroupId group) throws IOException {
@@ -40,6 +39,6 @@ public final class RebuildMarks {
     }
 
     private Path file(RaftGroupId group) {
-        return layout.root().resolve("balsa.rebuilding." + group.value());
+        return root.resolve("balsa.rebuilding." + group.value());
     }
 }

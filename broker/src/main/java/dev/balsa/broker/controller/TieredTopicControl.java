@@ -1,12 +1,12 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.Uuid;
 import java.util.ArrayList;
@@ -87,8 +87,8 @@ final class TieredTopicControl {
                 .map(id -> MetadataRecords.tieredTopicChanged(id, false))
                 .toList();
         if (image.tieredTopics().size() + records.size() > image.topics().size() + MAX_DELETED_TOPICS) {
-            throw Failures.throttled("too many deleted topics still have objects; retry once those are gone")
-                    .toException();
+            throw new FailureException(
+                    ErrorReason.THROTTLED, "too many deleted topics still have objects; retry once those are gone");
         }
         return new CommandDecision(records, new CommandResult.ClusterChanged());
     }

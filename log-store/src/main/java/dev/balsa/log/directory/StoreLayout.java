@@ -1,5 +1,6 @@
 package dev.balsa.log.directory;
 
+import dev.balsa.log.KeptLogs;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -22,10 +23,6 @@ import java.util.regex.Pattern;
  * </pre>
  */
 public record StoreLayout(Path root) {
-    /** Files in a group's directory, either of which keeps it from being deleted. */
-    public static final String DIVERGED_MARK = "diverged";
-
-    public static final String UNVERIFIED_MARK = "unverified";
 
     private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
     private static final int MAX_NAME_BYTES = 255;
@@ -119,7 +116,8 @@ public record StoreLayout(Path root) {
 
     /** Whether a group's directory has to be kept when the group is dropped. */
     public static boolean isMarked(FileIo io, Path directory) throws IOException {
-        return io.exists(directory.resolve(DIVERGED_MARK)) || io.exists(directory.resolve(UNVERIFIED_MARK));
+        return io.exists(directory.resolve(KeptLogs.DIVERGED_MARK))
+                || io.exists(directory.resolve(KeptLogs.UNVERIFIED_MARK));
     }
 
     /** Durably moves a dropped group's directory aside, then deletes it unless it is marked. */

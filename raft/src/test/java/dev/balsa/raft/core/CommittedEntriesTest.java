@@ -42,7 +42,9 @@ class CommittedEntriesTest {
         "3, 2, MATCHES",
         "4, 3, MATCHES",
         "4, 2, CONFLICTS",
-        "5, 3, CONFLICTS",
+        "5, 2, CONFLICTS",
+        "5, 3, AHEAD",
+        "6, 3, CONFLICTS",
         "5, 4, AHEAD"
     })
     void comparesWithAnEntryThatAnotherReplicaHasCommitted(long index, int term, Agreement expected) {

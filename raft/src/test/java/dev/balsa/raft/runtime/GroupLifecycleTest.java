@@ -247,7 +247,7 @@ class GroupLifecycleTest {
 
         RaftGroup group = group(leader);
         assertEquals(Agreement.MATCHES, group.compareCommitted(new EntryId(5, 1)));
-        assertEquals(Agreement.CONFLICTS, group.compareCommitted(new EntryId(6, 1)));
+        assertEquals(Agreement.AHEAD, group.compareCommitted(new EntryId(6, 1)));
         assertEquals(1, group.inMemory(6, 6, 1).size());
     }
 

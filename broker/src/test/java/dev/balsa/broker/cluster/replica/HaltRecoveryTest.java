@@ -456,7 +456,7 @@ class HaltRecoveryTest {
                     .onHalted(new Halt(broker.logs.log(RaftGroupId.METADATA), "a conflict", COMMITTED, hasDiverged));
         }
         var failure = assertThrows(UncheckedIOException.class, broker::restart);
-        assertTrue(failure.getMessage().contains("keep this data directory"), failure::getMessage);
+        assertTrue(failure.getMessage().contains("Keep this data directory"), failure::getMessage);
     }
 
     @Test
