@@ -76,9 +76,9 @@ final class PersistBeforeSend extends Invariant {
      * a shorter log.
      */
     private void checkCandidate(SimNode node, RaftMessage.RequestVote request) {
-        if (node.status().term() == request.term() && node.status().leader() != null) {
-            // The node found a leader while the request awaited its fsync. Its log may have changed, and it ignores the
-            // responses.
+        if (node.status().term() == request.term() && node.status().role() != Role.CANDIDATE) {
+            // The node gave up while the request awaited its fsync, and may have followed a leader since. Its log may
+            // have changed, but it never campaigns in this term again, and ignores the responses.
             return;
         }
         int onDisk = node.disk().hardState().term();
