@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +32,14 @@ public final class BrokerHost implements AutoCloseable {
     private static final String MAIN = LabBrokerMain.class.getName();
     private static final long STOP_TIMEOUT_SECONDS = 120;
 
+    /** A broker that meets a fatal fault just before it is healed needs a moment to exit. */
+    private static final Duration LATE_EXIT = Duration.ofSeconds(10);
+
     /** The exit code of a broker that failed to start. The message below is logged if its journal lost synced data. */
     private static final int NOT_STARTED = 1;
 
-    private static final String STARTED = "Node - started in ";
-    private static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
+    static final String STARTED = "Node - started in ";
+    static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
 
     /** Ctrl-C goes to the harness's whole process group, but an interrupted run still needs its brokers. */
     private static final List<String> IGNORING_CTRL_C = List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh");
@@ -74,10 +78,11 @@ public final class BrokerHost implements AutoCloseable {
     private final List<String> launcher;
     private final Map<String, String> environment;
     private final ExitListener exits;
+    private final LongSupplier nanoTime;
     private volatile @Nullable Run run;
     private boolean isClosed;
     /** The number of active faults that may make any process exit. */
-    private int fatalFaults;
+    private volatile int fatalFaults;
 
     private volatile boolean isCorrupted;
     private volatile boolean isMisconfigured;
@@ -88,9 +93,14 @@ public final class BrokerHost implements AutoCloseable {
     private final class Run {
         private final Process process;
         private final BrokerLog log;
-        private final long deadlineNanos = System.nanoTime() + LabCluster.START_TIMEOUT.toNanos();
+        private final long deadlineNanos = nanoTime.getAsLong() + LabCluster.START_TIMEOUT.toNanos();
         private final CompletableFuture<Void> exitReported;
-        private volatile boolean isExitExpected = fatalFaults > 0;
+        private volatile boolean isBeingStopped;
+
+        /** Until this time, a fatal fault that has been healed still explains an exit. */
+        private volatile long lateExitNanos = nanoTime.getAsLong();
+
+        private volatile long pausedNanos;
         private volatile boolean isRestartRequested;
         private volatile boolean isPaused;
         private volatile boolean hasStarted;
@@ -104,6 +114,11 @@ public final class BrokerHost implements AutoCloseable {
 
         private void onProcessExit(Process process) {
             disruptions.incrementAndGet();
+            boolean isExitExpected = isBeingStopped || fatalFaults > 0 || nanoTime.getAsLong() - lateExitNanos < 0;
+            // A broker that has started has accepted its journal, so the corruption explains no later failure.
+            if (isCorrupted && hasStarted()) {
+                isCorrupted = false;
+            }
             boolean hasRejectedDisk =
                     !isExitExpected && process.exitValue() == NOT_STARTED && isCorrupted && hasLogged(EMPTY_DISK_HINT);
             boolean isExpected = isExitExpected || hasRejectedDisk || isMisconfigured;
@@ -113,6 +128,10 @@ public final class BrokerHost implements AutoCloseable {
                 // A thread that kills the process waits for this method, so calling the operator inline could deadlock.
                 Thread.ofVirtual().name("operator-" + id).start(() -> callOperator(hasRejectedDisk));
             }
+        }
+
+        void allowLateExit() {
+            lateExitNanos = nanoTime.getAsLong() + LATE_EXIT.toNanos();
         }
 
         boolean hasStarted() {
@@ -127,7 +146,7 @@ public final class BrokerHost implements AutoCloseable {
         }
 
         boolean isOverdue() {
-            return System.nanoTime() - deadlineNanos > 0;
+            return nanoTime.getAsLong() - deadlineNanos > 0;
         }
 
         private boolean hasLogged(String text) {
@@ -147,6 +166,7 @@ public final class BrokerHost implements AutoCloseable {
     /**
      * @param launcher prefix of the broker's command line
      * @param faults null if this machine cannot inject disk and clock faults
+     * @param nanoTime a monotonic clock
      */
     BrokerHost(
             int id,
@@ -157,7 +177,8 @@ public final class BrokerHost implements AutoCloseable {
             LabSettings settings,
             List<String> launcher,
             Map<String, String> environment,
-            ExitListener exits) {
+            ExitListener exits,
+            LongSupplier nanoTime) {
         this.id = id;
         this.launched = new BrokerProcess(home);
         this.disk = disk;
@@ -167,6 +188,7 @@ public final class BrokerHost implements AutoCloseable {
         this.launcher = launcher;
         this.environment = environment;
         this.exits = exits;
+        this.nanoTime = nanoTime;
     }
 
     public int id() {
@@ -225,7 +247,7 @@ public final class BrokerHost implements AutoCloseable {
         isCorrupted = false;
     }
 
-    /** Marks the disk as corrupted: the broker may fail to start until the disk is wiped. */
+    /** Marks the disk as corrupted: the broker may fail to start, until it has started or its disk is wiped. */
     public void expectStartupFailure() {
         isCorrupted = true;
     }
@@ -340,6 +362,9 @@ public final class BrokerHost implements AutoCloseable {
         if (current != null && current.process.isAlive()) {
             disruptions.incrementAndGet();
             BrokerProcess.signal(current.process.toHandle(), "STOP");
+            if (!current.isPaused) {
+                current.pausedNanos = nanoTime.getAsLong();
+            }
             current.isPaused = true;
         }
     }
@@ -349,6 +374,10 @@ public final class BrokerHost implements AutoCloseable {
         Run current = run;
         if (current != null && current.isPaused) {
             current.isPaused = false;
+            if (current.pausedNanos - current.lateExitNanos < 0) {
+                // The pause may have kept the process from exiting.
+                current.allowLateExit();
+            }
             if (current.process.isAlive()) {
                 BrokerProcess.signal(current.process.toHandle(), "CONT");
             }
@@ -381,22 +410,32 @@ public final class BrokerHost implements AutoCloseable {
         disk.restoreCopy(name);
     }
 
-    /** Allows the process to exit on its own, for example after an injected disk failure. */
-    synchronized void expectExit() {
+    private void expectExit() {
         Run current = run;
         if (current != null) {
-            current.isExitExpected = true;
+            current.isBeingStopped = true;
             current.isRestartRequested = false;
         }
     }
 
-    /** Like {@link #expectExit}, but also for each process that another fault starts before {@link #endFatalFault}. */
+    /**
+     * Allows any process to exit on its own, for example after an injected disk failure, until {@link #endFatalFault}.
+     * It then stays down until {@link #start}.
+     */
     public synchronized void beginFatalFault() {
         fatalFaults++;
-        expectExit();
+        Run current = run;
+        if (current != null) {
+            current.isRestartRequested = false;
+        }
     }
 
+    /** The running process may still exit for 10 s, which begin again after a pause. A later exit is unexpected. */
     public synchronized void endFatalFault() {
+        Run current = run;
+        if (current != null) {
+            current.allowLateExit();
+        }
         fatalFaults--;
     }
 

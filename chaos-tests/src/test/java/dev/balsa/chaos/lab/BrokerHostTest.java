@@ -10,27 +10,30 @@ import dev.balsa.chaos.disk.BrokerDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the handling of process exits, using a script that exits with code 74 when a file appears. */
+/** Tests the handling of process exits, using a script that exits with code 1 when a file appears. */
 @Tag("full")
 @Timeout(60)
 class BrokerHostTest {
     private static final Path HOME = Path.of("target/chaos/broker-host").toAbsolutePath();
     private static final Path EXIT_FILE = HOME.resolve("end");
     private static final String SCRIPT = "import os,sys,time\nend='" + EXIT_FILE + "'\n"
-            + "while not os.path.exists(end): time.sleep(0.01)\n" + "os.remove(end)\n" + "sys.exit(74)\n";
+            + "while not os.path.exists(end): time.sleep(0.01)\n" + "os.remove(end)\n" + "sys.exit(1)\n";
 
     private final List<Boolean> expected = new CopyOnWriteArrayList<>();
     private final List<String> operatorCalls = new CopyOnWriteArrayList<>();
+    private final AtomicLong nanos = new AtomicLong();
     private BrokerHost host;
 
     @BeforeEach
@@ -47,7 +50,8 @@ class BrokerHostTest {
                 LabSettings.of(HOME, 1, 0).shortLived(),
                 List.of("python3", "-c", SCRIPT),
                 Map.of(),
-                (broker, exitCode, isExpected) -> expected.add(isExpected));
+                (broker, exitCode, isExpected) -> expected.add(isExpected),
+                nanos::get);
         host.setOperator(new BrokerHost.Operator() {
             @Override
             public void onEmptyDiskNeeded(BrokerHost host) {
@@ -76,7 +80,8 @@ class BrokerHostTest {
     @Test
     void restartsProcessThatExitsAfterHealing() throws IOException {
         Long first = pid();
-        host.expectExit();
+        host.beginFatalFault();
+        host.endFatalFault();
         host.start();
         assertEquals(first, host.pid(), "the process is still running");
         triggerExit();
@@ -87,7 +92,7 @@ class BrokerHostTest {
 
     @Test
     void exitedProcessStaysDownUntilHealed() throws IOException {
-        host.expectExit();
+        host.beginFatalFault();
         triggerExit();
         assertStaysDown();
         host.start();
@@ -111,11 +116,60 @@ class BrokerHostTest {
     }
 
     @Test
+    void survivedFaultExplainsNoLaterExit() throws IOException {
+        host.beginFatalFault();
+        host.endFatalFault();
+        host.start();
+        advance(Duration.ofSeconds(11));
+        host.pause();
+        host.resume();
+        triggerExit();
+        assertEquals(List.of(false), expected);
+        assertStaysDown();
+    }
+
+    @Test
+    void processThatWasPausedMayExitOnceItResumes() throws IOException {
+        host.beginFatalFault();
+        host.pause();
+        host.endFatalFault();
+        advance(Duration.ofMinutes(1));
+        host.resume();
+        triggerExit();
+        assertEquals(List.of(true), expected);
+    }
+
+    @Test
+    void corruptionExplainsARejectedDiskOnlyUntilTheBrokerHasStarted() throws IOException {
+        host.expectStartupFailure();
+        log(BrokerHost.EMPTY_DISK_HINT);
+        triggerExit();
+        assertEquals(List.of(true), expected);
+
+        host.start();
+        log(BrokerHost.STARTED);
+        host.kill();
+        expected.clear();
+        host.start();
+        log(BrokerHost.EMPTY_DISK_HINT);
+        triggerExit();
+        assertEquals(List.of(false), expected);
+    }
+
+    @Test
     void unexpectedExitIsReportedWithoutRestart() throws IOException {
         host.start();
         triggerExit();
         assertEquals(List.of(false), expected);
         assertStaysDown();
+    }
+
+    private void advance(Duration time) {
+        nanos.addAndGet(time.toNanos());
+    }
+
+    private void log(String line) throws IOException {
+        Files.writeString(host.log(), line + "\n", StandardOpenOption.APPEND);
     }
 
     /** Waits briefly, because a restart would be asynchronous. */
