@@ -6,6 +6,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
@@ -53,14 +54,15 @@ final class RedundancyOracle {
         Map<String, List<RaftStatus>> all = replicas();
         commitIndexes.forEach((partition, commitIndex) -> {
             List<RaftStatus> replicas = all.getOrDefault(partition, List.of());
-            List<ReplicaId> voters = replicas.stream()
+            Configuration newest = replicas.stream()
                     .max(BY_LOG)
-                    .map(newest -> newest.configuration().voters())
-                    .orElse(List.of());
+                    .map(RaftStatus::configuration)
+                    .orElse(Configuration.EMPTY);
+            List<ReplicaId> voters = newest.voters();
             List<ReplicaId> usable = replicas.stream()
                     .filter(replica -> replica.role() != Role.HALTED && replica.durableIndex() >= commitIndex)
+                    .filter(replica -> newest.isVoter(replica.self(), replica.logId()))
                     .map(RaftStatus::self)
-                    .filter(voters::contains)
                     .toList();
             int lost = withoutRedundancy.contains(partition) ? 0 : 1;
             if (usable.size() - lost <= voters.size() / 2) {
