@@ -7,7 +7,6 @@ import dev.balsa.broker.partition.state.StateLoss;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.PartitionLog;
-import dev.balsa.proto.internal.v1.InspectReplicaResponse;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -164,37 +163,14 @@ public final class RebuildTrigger {
         PartitionReplica partition = partitions.find(suspect.group);
         StateLoss loss = partition == null ? StateLoss.NONE : partition.stateLoss();
         boolean isOverdue = nowNanos - suspect.sinceNanos >= DELETION_WAIT.toNanos();
-        Optional<String> cause = result.others().values().stream()
-                .filter(InspectReplicaResponse::getCanSpareCaller)
-                .findFirst()
-                .flatMap(leader -> loss.isPending() && leader.hasLostIndex() && isBetter(leader, loss)
-                        ? Optional.of(LOST_STATE)
-                        : deletedEntries(group, leader.getBaseIndex(), isOverdue ? 0 : result.appliedIndex()));
+        List<CorruptRange> corruption = group.log() instanceof PartitionLog log ? log.corruption() : List.of();
+        Optional<String> cause = result.rebuildCause(loss, corruption, isOverdue);
         if (cause.isPresent()) {
             recovery.rebuild(group, cause.get());
             suspect.dueNanos = nowNanos + SURVEY_TIMEOUT.toNanos();
-        } else if (partition != null && loss.isPending() && isLostEverywhere(result, loss)) {
+        } else if (partition != null && result.isLostEverywhere(loss)) {
             accept(partition, loss, nowNanos);
         }
-    }
-
-    private static boolean isBetter(InspectReplicaResponse other, StateLoss loss) {
-        return other.getLostIndex() < loss.lastIndex();
-    }
-
-    private static boolean isLostEverywhere(ReplicaSurvey.Result result, StateLoss loss) {
-        return result.isMember()
-                && result.others().values().stream().allMatch(other -> other.hasLostIndex() && !isBetter(other, loss));
-    }
-
-    /** Describes a corrupt range that ends after {@code afterIndex}, and whose first entry the leader has deleted. */
-    private static Optional<String> deletedEntries(RaftGroup group, long leaderBaseIndex, long afterIndex) {
-        List<CorruptRange> ranges = group.log() instanceof PartitionLog log ? log.corruption() : List.of();
-        return ranges.stream()
-                .filter(range -> range.firstIndex() <= Math.min(range.lastIndex(), leaderBaseIndex))
-                .filter(range -> range.lastIndex() > afterIndex)
-                .findFirst()
-                .map(range -> "its entries " + range.firstIndex() + " to " + range.lastIndex() + " " + DELETED_ENTRIES);
     }
 
     private void accept(PartitionReplica replica, StateLoss loss, long nowNanos) {

@@ -3,8 +3,10 @@ package dev.balsa.broker.cluster.replica;
 import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.state.StateLoss;
 import dev.balsa.broker.peer.PeerCalls;
 import dev.balsa.broker.peer.PeerHandlers;
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.proto.internal.v1.InspectReplicaRequest;
 import dev.balsa.proto.internal.v1.InspectReplicaResponse;
@@ -14,10 +16,12 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +40,43 @@ public record ReplicaSurvey(int brokerId, PeerCalls peers) {
      * @param appliedIndex of the local replica
      * @param others by broker id; the default instance for a broker that has not responded
      */
-    record Result(boolean isMember, long appliedIndex, SortedMap<Integer, InspectReplicaResponse> others) {}
+    record Result(boolean isMember, long appliedIndex, SortedMap<Integer, InspectReplicaResponse> others) {
+        /**
+         * Returns why the local replica should be rebuilt, if the leader can spare it and has what it lacks.
+         *
+         * @param isOverdue whether corrupt entries count although the replica has applied them
+         */
+        Optional<String> rebuildCause(StateLoss loss, List<CorruptRange> corruption, boolean isOverdue) {
+            return others.values().stream()
+                    .filter(InspectReplicaResponse::getCanSpareCaller)
+                    .findFirst()
+                    .flatMap(leader -> loss.isPending() && leader.hasLostIndex() && isBetter(leader, loss)
+                            ? Optional.of(RebuildTrigger.LOST_STATE)
+                            : deletedEntries(corruption, leader.getBaseIndex(), isOverdue ? 0 : appliedIndex));
+        }
+
+        /** Whether the loss is pending, and every other member has reported that it lacks at least the same entries. */
+        boolean isLostEverywhere(StateLoss loss) {
+            return loss.isPending()
+                    && isMember
+                    && others.values().stream().allMatch(other -> other.hasLostIndex() && !isBetter(other, loss));
+        }
+
+        private static boolean isBetter(InspectReplicaResponse other, StateLoss loss) {
+            return other.getLostIndex() < loss.lastIndex();
+        }
+
+        /** Describes a range that ends after {@code afterIndex}, and whose first entry the leader has deleted. */
+        private static Optional<String> deletedEntries(
+                List<CorruptRange> corruption, long leaderBaseIndex, long afterIndex) {
+            return corruption.stream()
+                    .filter(range -> range.firstIndex() <= Math.min(range.lastIndex(), leaderBaseIndex))
+                    .filter(range -> range.lastIndex() > afterIndex)
+                    .findFirst()
+                    .map(range -> "its entries " + range.firstIndex() + " to " + range.lastIndex() + " "
+                            + RebuildTrigger.DELETED_ENTRIES);
+        }
+    }
 
     /** Serves the requests of other brokers, for the Raft groups on this host. */
     public static void serve(PeerHandlers handlers, RaftHost host, Replicas partitions) {
@@ -55,7 +95,7 @@ public record ReplicaSurvey(int brokerId, PeerCalls peers) {
         var response = InspectReplicaResponse.newBuilder()
                 .setBaseIndex(
                         ((PartitionLog) group.log()).snapshotMetadata().id().index())
-                .setCanSpareCaller(canSpare(group, forBroker));
+                .setCanSpareCaller(canSpare(status, group.log().diskState(), group.peers(), forBroker));
         // A state that precedes the log is about to be replaced, possibly by an incomplete one.
         if (partition != null && status.role() != Role.HALTED && partition.appliedIndex() >= status.baseIndex()) {
             response.setLostIndex(partition.stateLoss().lastIndex());
@@ -64,15 +104,14 @@ public record ReplicaSurvey(int brokerId, PeerCalls peers) {
     }
 
     /** Of several replicas that yield the leadership, each counts only on those after it, so they never all halt. */
-    private static boolean canSpare(RaftGroup group, int brokerId) {
-        RaftStatus status = group.status();
+    static boolean canSpare(RaftStatus status, DiskState disk, List<PeerStatus> peers, int brokerId) {
         if (status.role() != Role.LEADER
                 || !status.committedInTerm()
                 || !status.isVoter()
-                || group.log().diskState().shouldNotLead()) {
+                || disk.shouldNotLead()) {
             return false;
         }
-        long followers = group.peers().stream()
+        long followers = peers.stream()
                 .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER && peer.isCaughtUp())
                 .filter(peer -> peer.replica().brokerId() != brokerId)
                 .filter(peer -> peer.mayLead()
