@@ -358,6 +358,11 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> reads.awaitBarrier(deadlineNanos, passed, failed));
     }
 
+    /** Calls {@code passed} at once if this leader has a lease, and otherwise after a ReadIndex round. */
+    public void whenReadable(Runnable passed, Consumer<Failure> failed) {
+        group.execute(() -> reads.whenReadable(passed, failed));
+    }
+
     /** Reads the replica on its event loop. */
     @FunctionalInterface
     public interface Inspection<T> {

@@ -154,12 +154,17 @@ final class DelayedFetch {
             PartitionRead previous = latestReads.put(read.request.id(), read);
             if (previous != null) {
                 read.replica = previous.replica;
+                read.isConfirmed = previous.isConfirmed;
                 continue;
             }
             route(read);
             if (read.replica != null && needsBarrier(read.request, read.replica)) {
                 barriers.incrementAndGet();
-                read.replica.awaitBarrier(deadlineNanos, countDown, failure -> {
+                Runnable passed = () -> {
+                    read.isConfirmed = true;
+                    countDown.run();
+                };
+                read.replica.awaitBarrier(deadlineNanos, passed, failure -> {
                     read.failure = failure;
                     countDown.run();
                 });

@@ -466,18 +466,19 @@ public final class FetchApi {
                                                     bounds.endOffset(query.isolation()), bounds.leaderEpoch())),
                                             onFailure),
                                     onFailure);
-                        case TIMESTAMP, MAX_TIMESTAMP ->
-                            timeLookups.submit(
-                                    connection,
-                                    new TimeLookups.Lookup(
-                                            replica,
-                                            query.kind() == OffsetKind.TIMESTAMP
-                                                    ? OptionalLong.of(query.timestampMs())
-                                                    : OptionalLong.empty(),
-                                            query.isolation(),
-                                            isAbandoned,
-                                            match -> onValue.accept(FoundOffset.of(match)),
-                                            onFailure));
+                        case TIMESTAMP, MAX_TIMESTAMP -> {
+                            var lookup = new TimeLookups.Lookup(
+                                    replica,
+                                    query.kind() == OffsetKind.TIMESTAMP
+                                            ? OptionalLong.of(query.timestampMs())
+                                            : OptionalLong.empty(),
+                                    query.isolation(),
+                                    isAbandoned,
+                                    match -> onValue.accept(FoundOffset.of(match)),
+                                    onFailure);
+                            // Only a few lookups run at a time, so their ReadIndex rounds must not wait for a turn.
+                            replica.whenReadable(() -> timeLookups.submit(connection, lookup), onFailure);
+                        }
                         case UNSPECIFIED ->
                             onFailure.accept(Failures.invalid(
                                     "the query is empty; set earliest, latest, timestamp_ms or max_timestamp"));

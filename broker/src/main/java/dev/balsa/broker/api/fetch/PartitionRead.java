@@ -21,6 +21,9 @@ final class PartitionRead {
 
     ReadOutcome.@Nullable Found found;
 
+    /** Whether the leader has been confirmed during this fetch, so that it needs no lease. */
+    boolean isConfirmed;
+
     PartitionRead(FetchApi.Partition request, long version) {
         this.request = request;
         this.version = version;

@@ -2,6 +2,7 @@ package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ final class ReadRound {
         private final boolean minOneBatch;
         private long discardedBytes;
         private boolean lacksMemory;
+        private boolean lacksLease;
 
         Attempt(PartitionRead read, int maxBytes, boolean minOneBatch) {
             this.read = read;
@@ -72,13 +74,14 @@ final class ReadRound {
             LongConsumer done) {
         this.context = context;
         this.request = request;
-        this.reads = reads.stream().filter(read -> read.failure == null).toList();
+        this.reads = new ArrayList<>(reads);
         this.maxResponseBytes = maxResponseBytes;
         this.maxReadBytes = context.memory().isResponseMemoryScarce() && request.minBytes() <= 1
                 ? SCARCE_READ_BYTES
                 : MAX_BYTES_IN_FLIGHT;
         this.stopsWhenFull = stopsWhenFull;
         this.done = done;
+        skipFailed();
     }
 
     void run() {
@@ -88,6 +91,16 @@ final class ReadRound {
         }
         List<Attempt> attempts = plan();
         AtomicInteger pending = new AtomicInteger(attempts.size());
+        Runnable countDown = () -> {
+            if (pending.decrementAndGet() == 0) {
+                accept(attempts);
+                if (attempts.stream().anyMatch(attempt -> attempt.lacksLease)) {
+                    confirmLeaders();
+                } else {
+                    run();
+                }
+            }
+        };
         for (Attempt attempt : attempts) {
             FetchApi.Partition partition = attempt.read.request;
             Objects.requireNonNull(attempt.read.replica)
@@ -99,14 +112,50 @@ final class ReadRound {
                             request.isolation(),
                             request.preference(),
                             downloads < MAX_DOWNLOADS,
+                            attempt.read.isConfirmed,
+                            () -> {
+                                attempt.lacksLease = true;
+                                countDown.run();
+                            },
                             outcome -> {
                                 onRead(attempt, outcome);
-                                if (pending.decrementAndGet() == 0) {
-                                    accept(attempts);
-                                    run();
-                                }
+                                countDown.run();
                             }));
         }
+    }
+
+    /**
+     * Confirms the leaders of all unread partitions concurrently, and then continues. They probably lack their leases
+     * for the same reason, and a wide fetch has no time for a round trip to a majority before every few reads.
+     */
+    private void confirmLeaders() {
+        AtomicInteger pending = new AtomicInteger(1);
+        Runnable countDown = () -> {
+            if (pending.decrementAndGet() == 0) {
+                skipFailed();
+                run();
+            }
+        };
+        for (PartitionRead read : reads.subList(nextIndex, reads.size())) {
+            PartitionReplica replica = Objects.requireNonNull(read.replica);
+            if (!read.isConfirmed && replica.view().leads()) {
+                pending.incrementAndGet();
+                replica.whenReadable(
+                        () -> {
+                            read.isConfirmed = true;
+                            countDown.run();
+                        },
+                        failure -> {
+                            read.failure = failure;
+                            countDown.run();
+                        });
+            }
+        }
+        countDown.run();
+    }
+
+    private void skipFailed() {
+        reads.subList(nextIndex, reads.size()).removeIf(read -> read.failure != null);
     }
 
     private List<Attempt> plan() {
@@ -160,12 +209,12 @@ final class ReadRound {
         }
     }
 
-    /** Adds the results to the response up to the first one whose limits were mispredicted. The rest is read again. */
+    /** Adds the results to the response up to the first one that had wrong limits or no lease. The rest is read again. */
     private void accept(List<Attempt> attempts) {
         boolean isValid = true;
         for (Attempt attempt : attempts) {
             PartitionRead read = attempt.read;
-            isValid &= hadValidLimits(attempt);
+            isValid &= !attempt.lacksLease && hadValidLimits(attempt);
             if (!isValid) {
                 read.discardBatches();
                 read.found = null;

@@ -60,6 +60,10 @@ public final class TimeLookups {
 
     /** @param key identifies the caller, such as a connection */
     public void submit(Object key, Lookup lookup) {
+        if (lookup.isAbandoned().getAsBoolean()) {
+            lookup.failed().accept(TIMED_OUT);
+            return;
+        }
         synchronized (this) {
             Caller caller = callers.computeIfAbsent(key, _ -> new Caller());
             if (caller.inFlight == MAX_IN_FLIGHT) {

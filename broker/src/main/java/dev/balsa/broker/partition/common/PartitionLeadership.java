@@ -78,14 +78,6 @@ public final class PartitionLeadership {
         return noLeader("the new leader of " + partition + " is not ready yet; try again shortly", NEW_LEADER_RETRY_MS);
     }
 
-    /** Returns the error for a leader whose read lease has ended. */
-    public Failure withoutLease() {
-        return noLeader(
-                "a majority of the replicas of " + partition + " has not responded to the leader in time; try again,"
-                        + " and check `balsa cluster health` if this lasts",
-                NO_LEADER_RETRY_MS);
-    }
-
     public Failure staleEpoch(int claimedEpoch) {
         return Failure.of(
                         ErrorReason.STALE_LEADER_EPOCH,

@@ -291,15 +291,17 @@ public final class ReadPath {
     // Requests
 
     public void read(ReadRequest request) {
-        if (lacksLease()) {
-            whenReadable(() -> read(request, /* isConfirmed= */ true), failure -> fail(request, failure));
+        Runnable onNoLease = request.onNoLease();
+        if (request.isConfirmed() || !lacksLease()) {
+            serve(request);
+        } else if (onNoLease != null) {
+            Callbacks.run(onNoLease);
         } else {
-            read(request, /* isConfirmed= */ false);
+            whenReadable(() -> serve(request.confirmed()), failure -> fail(request, failure));
         }
     }
 
-    /** @param isConfirmed whether a majority has confirmed this leader since the request came, so it needs no lease */
-    private void read(ReadRequest request, boolean isConfirmed) {
+    private void serve(ReadRequest request) {
         if (request.preference().allowsFollower()) {
             followers.onRead(clock.nanos());
         }
@@ -321,7 +323,7 @@ public final class ReadPath {
             if (!entries.isEmpty()) {
                 complete(request, StoredEntries.of(entries));
             } else if (isCompacted(request) || request.offset() < log.storedOffset()) {
-                readCold(request, isConfirmed);
+                readCold(request);
             } else {
                 LOG.error(
                         "offset {} of {} is committed, but neither in memory nor in segments",
@@ -396,14 +398,14 @@ public final class ReadPath {
     /** Returns the error that prevents deleting records before this offset, or null. */
     @Nullable
     public Failure checkDeletable(long beforeOffset) {
-        Failure rejection = lacksLease() ? leadership.withoutLease() : checkLeader();
+        Failure rejection = checkLeader();
         if (rejection != null) {
             return rejection;
         }
         return beforeOffset < 0 || beforeOffset > highWatermark ? outOfRange(beforeOffset) : null;
     }
 
-    /** Finds the first record with at least this timestamp. */
+    /** Finds the first record with at least this timestamp. The caller has passed {@link #whenReadable}. */
     public void offsetForTimestamp(
             long timestampMs,
             Isolation isolation,
@@ -421,7 +423,7 @@ public final class ReadPath {
                 .start();
     }
 
-    /** Finds the first record with the largest timestamp. */
+    /** Finds the first record with the largest timestamp. The caller has passed {@link #whenReadable}. */
     public void offsetOfMaxTimestamp(
             Isolation isolation,
             Consumer<Optional<TimestampMatch>> found,
@@ -501,7 +503,7 @@ public final class ReadPath {
         }
     }
 
-    private void readCold(ReadRequest request, boolean isConfirmed) {
+    private void readCold(ReadRequest request) {
         int scanBytes = scanBytes(request);
         long compactedOffset = log.compacted().endOffset();
         inBackground(
@@ -510,7 +512,7 @@ public final class ReadPath {
                 found -> found.ifPresentOrElse(
                         entries -> {
                             boolean isLarge = isLarge(entries);
-                            onColdRead(request, entries, compactedOffset, isConfirmed);
+                            onColdRead(request, entries, compactedOffset);
                             if (isLarge) {
                                 coldReads.largeReads().end();
                             }
@@ -550,11 +552,11 @@ public final class ReadPath {
     }
 
     /** Checks again, because the process may have been paused during the read. */
-    private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset, boolean isConfirmed) {
+    private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset) {
         Failure rejection = checkReadable(request);
         if (rejection != null) {
             fail(request, rejection);
-        } else if (wasCompactedSince(request, compactedOffset) || (!isConfirmed && lacksLease())) {
+        } else if (wasCompactedSince(request, compactedOffset) || (!request.isConfirmed() && lacksLease())) {
             entries.close();
             read(request);
         } else if (entries.list().isEmpty()) {
@@ -735,7 +737,7 @@ public final class ReadPath {
      * Runs a read at once if this leader has a lease, and otherwise after a ReadIndex round. While responses take as
      * long as a lease lasts, as on a busy machine, a leader keeps its majority but never has a lease.
      */
-    void whenReadable(Runnable read, Consumer<Failure> failed) {
+    public void whenReadable(Runnable read, Consumer<Failure> failed) {
         Failure rejection = checkLeader();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
@@ -753,7 +755,8 @@ public final class ReadPath {
     }
 
     /** Returns the error that prevents reads even with a lease, or null. */
-    private @Nullable Failure checkLeader() {
+    @Nullable
+    Failure checkLeader() {
         if (!leadership.isLeader()) {
             return leadership.notLeader();
         }

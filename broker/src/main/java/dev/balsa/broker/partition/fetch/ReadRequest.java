@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read of committed records that does not wait for new ones.
@@ -10,7 +11,9 @@ import java.util.function.Consumer;
  * @param minOneBatch return the first batch even if it exceeds the limit
  * @param leaderEpoch the required term, or 0 for any
  * @param mayDownload whether to start the download of tiered records that are not cached
- * @param done called exactly once, on the event loop; must not block
+ * @param isConfirmed whether the leader has had a lease or a ReadIndex round since the client's request arrived
+ * @param onNoLease called instead of {@code done} if the leader needs a ReadIndex round; null to wait for the round
+ * @param done called once, on the event loop; must not block
  */
 public record ReadRequest(
         long offset,
@@ -20,6 +23,8 @@ public record ReadRequest(
         Isolation isolation,
         ReadPreference preference,
         boolean mayDownload,
+        boolean isConfirmed,
+        @Nullable Runnable onNoLease,
         Consumer<ReadOutcome> done) {
     /** A read from the leader. */
     public ReadRequest(
@@ -29,6 +34,11 @@ public record ReadRequest(
             int leaderEpoch,
             Isolation isolation,
             Consumer<ReadOutcome> done) {
-        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, done);
+        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, false, null, done);
+    }
+
+    ReadRequest confirmed() {
+        return new ReadRequest(
+                offset, maxBytes, minOneBatch, leaderEpoch, isolation, preference, mayDownload, true, onNoLease, done);
     }
 }

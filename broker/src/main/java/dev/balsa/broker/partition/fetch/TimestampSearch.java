@@ -58,10 +58,11 @@ final class TimestampSearch {
     }
 
     void start() {
-        if (++attempts > MAX_SEARCHES) {
-            Callbacks.complete(query.failed(), ReadPath.tooManyColdReads());
+        Failure rejection = ++attempts > MAX_SEARCHES ? ReadPath.tooManyColdReads() : reads.checkLeader();
+        if (rejection != null) {
+            Callbacks.complete(query.failed(), rejection);
         } else {
-            reads.whenReadable(this::search, query.failed());
+            search();
         }
     }
 

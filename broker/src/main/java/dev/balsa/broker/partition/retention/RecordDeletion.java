@@ -29,6 +29,10 @@ public final class RecordDeletion {
      * @param done receives the resulting log start offset
      */
     public void delete(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
+        reads.whenReadable(() -> advanceStart(beforeOffset, done, failed), failed);
+    }
+
+    private void advanceStart(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
         Failure rejection = reads.checkDeletable(beforeOffset == HIGH_WATERMARK ? reads.highWatermark() : beforeOffset);
         if (rejection != null) {
             Callbacks.complete(failed, rejection);

@@ -18,7 +18,9 @@ import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.broker.replication.statemachine.TableSweep;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.raft.runtime.ReadCallback;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,6 +56,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private int pendingInternal;
 
     private boolean isTopicCheckDue;
+    private boolean isConfirming;
+    private boolean isConfirmed;
     private long sessionsCheckedNanos;
     private long offsetsCheckedNanos;
 
@@ -214,11 +218,9 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
             checkTopics();
         }
         long elapsedNanos = sessions.elapsedNanos();
-        // A leader that is cut off from its followers is probably cut off from the members too.
-        if (elapsedNanos - sessionsCheckedNanos >= SESSION_CHECK_NANOS && group.mayServeReads(nowNanos)) {
+        if (elapsedNanos - sessionsCheckedNanos >= SESSION_CHECK_NANOS) {
             sessionsCheckedNanos = elapsedNanos;
-            submit(sessions.overdue(runtime.state()));
-            submit(classicPhases.overdue(runtime.state(), elapsedNanos));
+            expireMembers(nowNanos);
         }
         if (elapsedNanos - offsetsCheckedNanos >= offsetCheckNanos) {
             offsetsCheckedNanos = elapsedNanos;
@@ -232,6 +234,38 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                     runtime.state().groups(),
                     empty -> DecisionRound.cleanUp(empty, dependencies.settings(), catalog, logTimeMs));
         }
+    }
+
+    /**
+     * A leader that is cut off from its followers is probably cut off from the members too. It therefore needs a lease,
+     * or else a ReadIndex round that has ended since the previous check.
+     */
+    private void expireMembers(long nowNanos) {
+        List<GroupRequest> overdue = new ArrayList<>(sessions.overdue(runtime.state()));
+        overdue.addAll(classicPhases.overdue(runtime.state(), sessions.elapsedNanos()));
+        boolean hasMajority = isConfirmed || group.mayServeReads(nowNanos);
+        isConfirmed = false;
+        if (hasMajority) {
+            submit(overdue);
+        } else if (!overdue.isEmpty() && !isConfirming) {
+            confirmLeader();
+        }
+    }
+
+    private void confirmLeader() {
+        isConfirming = true;
+        group.readIndex(new ReadCallback() {
+            @Override
+            public void onReady(long index) {
+                isConfirming = false;
+                isConfirmed = true;
+            }
+
+            @Override
+            public void onFailed(RejectReason reason) {
+                isConfirming = false;
+            }
+        });
     }
 
     /** Sessions count ticks. Delayed heartbeats, classic phases and abandoned topics all imply a session. */
