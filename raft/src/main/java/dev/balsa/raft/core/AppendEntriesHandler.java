@@ -21,8 +21,8 @@ final class AppendEntriesHandler {
         List<Entry> entries = request.entries();
         int position;
 
-        // 2. Consistency check: the previous entry must match. Entries before the log start are committed and therefore
-        // match.
+        // 2. Consistency check: the previous entry must match. Entries before the log start are committed, and match
+        // unless their terms rule that out.
         if (request.prevIndex() < log.base().index()) {
             position = entriesBeforeLog(log, request);
         } else if (request.prevIndex() > log.lastIndex() || !log.matches(request.prevIndex(), request.prevTerm())) {
@@ -70,6 +70,16 @@ final class AppendEntriesHandler {
         long covered = log.base().index() - request.prevIndex();
         List<Entry> entries = request.entries();
         if (covered > entries.size()) {
+            // Terms never decrease along a log, so the base can contradict an earlier entry.
+            int lastTerm = entries.isEmpty() ? request.prevTerm() : entries.getLast().term();
+            if (lastTerm > log.base().term()) {
+                throw Check.divergence(
+                        "the leader's entry {} has term {}, but the committed entry {} has term {}",
+                        request.prevIndex() + entries.size(),
+                        lastTerm,
+                        log.base().index(),
+                        log.base().term());
+            }
             return entries.size();
         }
         Entry atBase = entries.get((int) covered - 1);

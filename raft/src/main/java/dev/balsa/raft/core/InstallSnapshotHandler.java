@@ -1,6 +1,7 @@
 package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
+import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.LogView;
@@ -85,20 +86,27 @@ final class InstallSnapshotHandler {
 
     private static boolean logContains(GroupState state, EntryId id) {
         LogView log = state.log;
+        // Terms never decrease along a log, so that of an earlier or later entry can contradict a committed one too.
         if (id.index() < log.base().index()) {
+            if (id.term() > log.base().term()) {
+                throw conflict(id, log.base().index(), log.base().term());
+            }
             return true;
         }
         boolean isSame = id.index() <= log.lastIndex() && log.matches(id.index(), id.term());
-        // Terms never decrease along a log, so that of a later entry can contradict a committed one too.
         long comparedIndex = Math.min(id.index(), state.commitIndex());
         if (!isSame && (comparedIndex == id.index() || id.term() < log.termOrUnknown(comparedIndex))) {
-            throw Check.divergence(
-                    "the leader's snapshot at index {} has term {}, but the committed entry {} has term {}",
-                    id.index(),
-                    id.term(),
-                    comparedIndex,
-                    log.termOrUnknown(comparedIndex));
+            throw conflict(id, comparedIndex, log.termOrUnknown(comparedIndex));
         }
         return isSame;
+    }
+
+    private static InvariantViolation conflict(EntryId snapshot, long committedIndex, int committedTerm) {
+        return Check.divergence(
+                "the leader's snapshot at index {} has term {}, but the committed entry {} has term {}",
+                snapshot.index(),
+                snapshot.term(),
+                committedIndex,
+                committedTerm);
     }
 }

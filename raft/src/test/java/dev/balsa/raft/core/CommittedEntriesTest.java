@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
+import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -57,6 +58,28 @@ class CommittedEntriesTest {
         assertFalse(core.hasDiverged());
         receive(new RaftMessage.AppendEntries(4, 1, 4, 4, 4, List.of()));
         assertTrue(core.hasDiverged());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false", "3, true"})
+    void heartbeatBeforeTheLogStartIsComparedWithIt(int term, boolean diverges) {
+        receive(new RaftMessage.AppendEntries(4, 1, 2, term, 2, List.of()));
+        assertEquals(diverges, core.hasDiverged());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false", "3, true"})
+    void entriesBeforeTheLogStartAreComparedWithIt(int term, boolean diverges) {
+        receive(new RaftMessage.AppendEntries(4, 1, 0, 0, 2, List.of(Replicas.entry(1, 1), Replicas.entry(2, term))));
+        assertEquals(diverges, core.hasDiverged());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 1, false", "2, 2, false", "2, 3, true", "3, 1, true", "3, 2, false"})
+    void snapshotUpToTheLogStartIsComparedWithIt(long index, int term, boolean diverges) {
+        var snapshot = new SnapshotMetadata(new EntryId(index, term), 0, Replicas.voters(1, 2, 3), new byte[0]);
+        receive(new RaftMessage.InstallSnapshot(4, 1, new SnapshotChunk(snapshot, 0, new byte[0], true)));
+        assertEquals(diverges, core.hasDiverged());
     }
 
     @Test
