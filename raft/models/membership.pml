@@ -7,24 +7,31 @@
  * The rule under test: each log has an id, a configuration names the log of each voter, and only that log campaigns,
  * votes or acknowledges entries for the voter. See docs/decisions/replica-identity.md.
  *
- * Properties: a committed entry never changes, a term has at most one leader, and a broker never deletes the log of a
- * voter of the latest committed configuration. A forced recovery may give up entries, but none that a survivor knows
- * to be committed.
+ * Properties: a committed entry never changes, and a term has at most one leader. A forced recovery may give up
+ * entries, but none that a survivor knows to be committed.
+ *
+ * By default, a replica deletes its log just when the latest committed configuration has no vote for it. With MOVES,
+ * it decides as a broker does after a move: from its own log, and from a removal that may be long out of date. A third
+ * property then applies: every voter of the latest committed configuration still has its log.
  *
  * An election and a commit are one step each. With three brokers, a majority needs the response of only one peer, so a
- * delayed response has the effect of an immediate one and a replica that acts late. Learners need no state, since a
- * leader may replicate to any replica. Not modelled: pre-votes, timeouts and leases, which only prevent elections.
+ * delayed response has the effect of an immediate one and a replica that acts late. A leader may replicate to any
+ * replica, so configurations name learners only with MOVES. Not modelled: pre-votes, timeouts and leases, which only
+ * prevent elections.
  *
  * check: holds
  * check: holds -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1
+ * check: holds -DMOVES=1 -DTERMS=2
  * check: fails -DBUG=1  an empty replica takes the place of the broker's former log
  * check: fails -DBUG=2  it does not campaign in a former configuration, but still votes in it
  * check: fails -DBUG=3  it neither campaigns nor votes there, but a stale leader counts its acknowledgements
  * check: fails -DBUG=4 -DWIPES=1  a wiped disk keeps its identity
- * check: fails -DBUG=5  a replica deletes its log before its removal is committed
+ * check: fails -DBUG=5 -DMOVES=1 -DTERMS=2  a voter deletes its log before its removal is committed
  * check: fails -DBUG=6 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery continues from any survivor
  * check: fails -DBUG=7 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery always makes its source the only voter
  * check: fails -DBUG=8 -DENTRIES=4 -DWIPES=2 -DRECOVERIES=1  a recovery overlooks that a removed voter can be elected
+ * check: fails -DBUG=9 -DMOVES=1 -DTERMS=2  a leader promotes a learner that lacks the current configuration
+ * check: fails -DBUG=10 -DMOVES=1 -DTERMS=2  a learner deletes its log
  */
 #ifndef BUG
 #define BUG 0
@@ -44,6 +51,9 @@
 #ifndef RECOVERIES
 #define RECOVERIES 0
 #endif
+#ifndef MOVES
+#define MOVES 0      /* excludes WIPES and RECOVERIES */
+#endif
 #define N 3
 
 /* A configuration has two bits for each broker: the id of the voter's log, or 0 if the broker has no vote. */
@@ -53,13 +63,23 @@
 #define VOTERS(config) (IS_VOTER(config, 0) + IS_VOTER(config, 1) + IS_VOTER(config, 2))
 #define INITIAL 21   /* all three brokers, each with log 1 */
 
+/* With MOVES, it has a further bit for each broker, which is set for a learner. */
+#define LEARNER(b) (64 << (b))
+#if MOVES
+#define CONFIG_BITS 9
+#define Entry short
+#else
+#define CONFIG_BITS 6
+#define Entry byte
+#endif
+
 /* An entry has its term in the top two bits, and a configuration in the others, or 0 for any other content. */
-#define ENTRY(term, config) (((term) << 6) | (config))
-#define TERM_OF(entry) ((entry) >> 6)
-#define CONFIG_OF(entry) ((entry) & 63)
+#define ENTRY(term, config) (((term) << CONFIG_BITS) | (config))
+#define TERM_OF(entry) ((entry) >> CONFIG_BITS)
+#define CONFIG_OF(entry) ((entry) & ((1 << CONFIG_BITS) - 1))
 
 typedef Replica {
-  byte entry[ENTRIES + 1];   /* entry[0] is the initial configuration, which only the first logs know */
+  Entry entry[ENTRIES + 1];  /* entry[0] is the initial configuration, which only the first logs know */
   byte last, commit, term;
   byte id;                   /* of this log */
   byte firstId;              /* of the first log on this disk */
@@ -68,11 +88,13 @@ typedef Replica {
 Replica r[N];
 
 /* The history that the properties refer to. */
-byte committed[ENTRIES + 1], committedLast, termsWithLeader;
+Entry committed[ENTRIES + 1];
+byte committedLast, termsWithLeader;
 byte losses, wipes, recoveries;
 
 /* Scratch variables, which are no part of the state. */
-hidden byte i, j, at, config, former, count, ok, other;
+hidden byte i, j, at, count, ok;
+hidden Entry config, former, other;
 
 /* Whether broker b counts as the voter that the configuration names, for each thing that a voter does. */
 #define IS_LOG(config, b) (NAMED(config, b) == r[b].id)
@@ -195,14 +217,18 @@ inline advanceCommit(a) {
   r[a].leads = IS_VOTER(config, a) || at > r[a].commit
 }
 
-/* Leader a removes the voter b, or promotes the log of b if that has caught up. */
+/* Leader a removes the voter b, or promotes the log of b if that has caught up. With MOVES, b first becomes a learner,
+ * and needs only the current configuration: the commit index that it has caught up with may be an earlier one. */
 inline changeMembership(a, b) {
   readConfig(a)
   if
   :: at <= r[a].commit && HAS_COMMITTED_IN_TERM(a) && r[a].last < ENTRIES ->
      if
      :: IS_VOTER(config, b) && VOTERS(config) > 1 -> append(a, ENTRY(r[a].term, WITH(config, b, 0)))
-     :: !IS_VOTER(config, b) && r[b].term == r[a].term && HAS_ENTRY(b, a, r[a].commit) ->
+     :: MOVES && !IS_VOTER(config, b) && !(config & LEARNER(b)) -> append(a, ENTRY(r[a].term, config | LEARNER(b)))
+     :: config & LEARNER(b) && r[b].term == r[a].term && (BUG == 9 || HAS_ENTRY(b, a, at)) ->
+        append(a, ENTRY(r[a].term, WITH(config & ~LEARNER(b), b, r[b].id)))
+     :: !MOVES && !IS_VOTER(config, b) && r[b].term == r[a].term && HAS_ENTRY(b, a, r[a].commit) ->
         append(a, ENTRY(r[a].term, WITH(config, b, r[b].id)))
      :: else
      fi
@@ -210,19 +236,35 @@ inline changeMembership(a, b) {
   fi
 }
 
-/* A move or a rebuild: the broker deletes the log of b once the group has committed a configuration without it. */
-inline discard(b) {
+inline readCommittedConfig() {
   config = INITIAL
   for (i : 1 .. committedLast) { config = (CONFIG_OF(committed[i]) -> CONFIG_OF(committed[i]) : config) }
-  other = config
+}
+
+/* The broker deletes the log of b while the committed configuration has no vote for it. */
+inline discard(b) {
+  readCommittedConfig()
   if
-  :: BUG == 5 -> readConfig(b)
+  :: r[b].last > 0 && !IS_VOTER(config, b) -> loseLog(b)
   :: else
   fi
+}
+
+/* A move: the broker has learned of some committed removal of b, and deletes the log unless that says it is a member. */
+inline retire(b) {
+  ok = false
+  for (i : 1 .. committedLast) { ok = ok || CONFIG_OF(committed[i]) && !IS_VOTER(committed[i], b) }
+  readConfig(b)
   if
-  :: r[b].last > 0 && !IS_VOTER(config, b) -> assert(!IS_LOG(other, b)); loseLog(b)
+  :: ok && !(BUG == 5 -> IS_LOG(config, b) : MAY_CAMPAIGN(b)) && (BUG == 10 || !(config & LEARNER(b))) -> loseLog(b)
   :: else
   fi
+}
+
+inline checkVotersHaveLogs() {
+  readCommittedConfig()
+  for (i : 0 .. N - 1) { assert(!IS_VOTER(config, i) || IS_LOG(config, i)) }
+  skip
 }
 
 /* If no replica can be elected, the operator continues the group from a, in a term above all others. */
@@ -275,7 +317,8 @@ inline recover(a) {
   :: d_step { r[a].leads -> changeMembership(a, a) } \
   :: d_step { r[a].leads -> changeMembership(a, b) } \
   :: d_step { r[a].leads -> changeMembership(a, c) } \
-  :: d_step { losses < LOSSES -> discard(a) } \
+  :: d_step { losses < LOSSES && !MOVES -> discard(a) } \
+  :: d_step { losses < LOSSES && MOVES -> retire(a) } \
   :: d_step { losses < LOSSES && wipes < WIPES -> loseLog(a); wipes++; r[a].firstId = r[a].id } \
   :: d_step { recoveries < RECOVERIES -> recover(a) }
 
@@ -289,5 +332,6 @@ end:
   STEPS(0, 1, 2)
   STEPS(1, 2, 0)
   STEPS(2, 0, 1)
+  :: d_step { MOVES -> checkVotersHaveLogs() }
   od
 }
