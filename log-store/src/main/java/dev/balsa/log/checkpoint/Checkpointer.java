@@ -331,7 +331,7 @@ public final class Checkpointer {
         boolean needsSync = !group.segmentState().isDurable();
         replicas.makeDirectoryDurable(group);
         segmentWriter.force(group);
-        SegmentPosition position = group.segments().end();
+        SegmentPosition position = group.segmentState().committedEnd();
         group.segmentState().pauseForStateRecord();
         submit(new ControlRequest.State(group, position, copiedBeforeLsn, resetCount));
         return needsSync;

@@ -29,9 +29,20 @@ public final class GroupRemoval {
     }
 
     public void begin(ReplicaLog group, CompletableFuture<Void> done) {
-        replicas.drop(group);
         try {
-            replicas.completeIfMarked(group);
+            boolean isKept = replicas.isMarked(group);
+            if (isKept) {
+                if (group.pendingReset() != null) {
+                    // Until then, the tail does not continue the segments.
+                    segmentWriter.store(group);
+                }
+                // Before the drop, since a checkpoint writes a drop record for any dropped group.
+                replicas.storeTail(group);
+            }
+            replicas.drop(group);
+            if (isKept) {
+                group.segments().closeForKeeping();
+            }
         } catch (IOException e) {
             // Without a drop record the log is still there after a restart.
             done.completeExceptionally(new IOException("cannot complete the files of " + group + ": " + e, e));

@@ -103,6 +103,21 @@ public final class EntryTail {
         return new Front(select(0, toIndex, maxBytes, slot -> slot.isDirect() == first.isDirect()), first.isDirect());
     }
 
+    /** As {@link #front} without a last index, but skips the entries that the segments already have. */
+    synchronized Front after(SegmentedLog segments, long maxBytes) {
+        long fromIndex = segments.end().lastIndex() + 1;
+        if (segments.hasSegments() || needsSegment(Long.MAX_VALUE)) {
+            for (Slot first : slots) {
+                if (first.entry().index() >= fromIndex) {
+                    return new Front(
+                            select(fromIndex, Long.MAX_VALUE, maxBytes, slot -> slot.isDirect() == first.isDirect()),
+                            first.isDirect());
+                }
+            }
+        }
+        return Front.NONE;
+    }
+
     private boolean needsSegment(long toIndex) {
         int count = 0;
         for (Slot slot : slots) {

@@ -3,7 +3,6 @@ package dev.balsa.log.replica;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
-import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.segment.LogPrefix;
@@ -168,35 +167,24 @@ public final class ReplicaRegistry {
         droppedGroups.remove(id);
     }
 
-    /**
-     * Makes the files of a marked log complete without the journal. Call it after {@link #drop}, and before the drop
-     * record is written: until then, recovery discards what this adds to the segments.
-     */
-    public void completeIfMarked(ReplicaLog group) throws IOException {
-        Path directory = layout.group(group.descriptor());
-        if (!StoreLayout.isMarked(io, directory)) {
-            return;
-        }
-        storeTail(group);
-        group.segments().closeForKeeping();
+    /** Whether the files of the log are kept when it is dropped. */
+    public boolean isMarked(ReplicaLog group) throws IOException {
+        return StoreLayout.isMarked(io, layout.group(group.descriptor()));
     }
 
-    /** A replica learns of a commit late, so the entries that only the journal has may have been acknowledged too. */
-    private void storeTail(ReplicaLog group) throws IOException {
-        try {
-            createDirectory(group);
-            EntryTail tail = group.tail();
-            while (true) {
-                EntryTail.Front front = tail.front(group.segments(), Long.MAX_VALUE, TAIL_BATCH_BYTES);
-                if (front.entries().isEmpty()) {
-                    return;
-                }
-                front.moveTo(group.segments());
-                tail.removeThrough(front.entries().getLast().index());
+    /**
+     * Appends the entries that only the journal has to the segments of a log that is about to be dropped. A replica
+     * learns of a commit late, so they may have been acknowledged too. Can be repeated after a disk-full error.
+     */
+    public void storeTail(ReplicaLog group) throws IOException {
+        createDirectory(group);
+        group.segmentState().freeze();
+        while (true) {
+            EntryTail.Front front = group.tail().after(group.segments(), TAIL_BATCH_BYTES);
+            if (front.entries().isEmpty()) {
+                return;
             }
-        } catch (IOException e) {
-            // On a full disk, the segments are all that can be kept.
-            DiskFull.rethrowUnlessFull(e);
+            front.moveTo(group.segments());
         }
     }
 

@@ -1,11 +1,13 @@
 package dev.balsa.log.replica;
 
 import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of a {@link ReplicaLog}'s segment writes and checkpoints. Background thread only, including the parallel
@@ -19,6 +21,7 @@ public final class SegmentState {
     private long directBytes;
     private boolean paused;
     private boolean hasUnconfirmedCopy;
+    private @Nullable SegmentPosition frozenEnd;
 
     /** The directory, its name and its meta file are synced. */
     boolean directoryDurable;
@@ -86,6 +89,9 @@ public final class SegmentState {
 
     /** Implements {@link ReplicaLog#reopen}. The group has stopped, so no other thread changes the log. */
     public boolean reopen() throws IOException {
+        if (isFrozen()) {
+            throw new IOException("its files are being moved to orphans/");
+        }
         if (log.durableWrites() < log.submittedWrites() || log.pendingReset() != null) {
             return false;
         }
@@ -186,5 +192,22 @@ public final class SegmentState {
 
     public boolean isPaused() {
         return paused;
+    }
+
+    /**
+     * Precedes appends of entries that may be uncommitted. They also stay in the tail, and no state record covers them,
+     * so recovery removes them from the segments unless the log has been dropped.
+     */
+    void freeze() {
+        frozenEnd = committedEnd();
+    }
+
+    public boolean isFrozen() {
+        return frozenEnd != null;
+    }
+
+    /** The end of the committed entries in the segments, for a state record. */
+    public SegmentPosition committedEnd() {
+        return frozenEnd != null ? frozenEnd : log.segments.end();
     }
 }

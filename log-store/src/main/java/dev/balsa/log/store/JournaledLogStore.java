@@ -156,6 +156,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 settings.queueBytes(),
                 settings.memoryBytes(),
                 syncs,
+                clock,
                 scheduler,
                 new DirectSegmentWrites(
                         settings.minDirectFrameBytes(),
@@ -370,7 +371,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
 
     private void startThreads(Path directory) {
         StorageThread journalWork = new StorageThread(
-                "balsa-journal " + directory.getFileName(), () -> commit.runOnce() ? 0 : StorageThread.UNTIL_WOKEN);
+                "balsa-journal " + directory.getFileName(), () -> commit.runOnce() ? 0 : commit.idleNanos());
         StorageThread backgroundWork =
                 new StorageThread("balsa-segments " + directory.getFileName(), () -> background.runOnce(clock.nanos()));
         journalThread = journalWork;
@@ -557,7 +558,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         }
     }
 
-    /** Drops a group durably and deletes its files. Blocks. The group must receive no further writes. */
+    /**
+     * Drops a group durably and deletes its files. Blocks. The group must receive no further writes.
+     *
+     * @throws IOException also if the log is {@linkplain dev.balsa.log.KeptLogs kept} and the disk is too full to
+     *     complete its files; it can then no longer be reopened, and the call has to be repeated
+     */
     public void drop(RaftGroupId group) throws IOException {
         synchronized (adminLock) {
             ReplicaLog log = replicas.get(group);

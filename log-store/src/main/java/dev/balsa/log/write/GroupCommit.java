@@ -1,12 +1,14 @@
 package dev.balsa.log.write;
 
 import dev.balsa.log.SpacePriority;
+import dev.balsa.log.io.StorageThread;
 import dev.balsa.log.journal.FramePriority;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +41,14 @@ public final class GroupCommit {
      */
     private static final int HINT_BYTES = 1 << 20;
 
+    /**
+     * The longest that a commit waits for its hint. After a crash, a replica detects a divergence only up to its last
+     * hint. Any frame in the second half of this time takes the hints along, so steady writes cause no further fsync.
+     */
+    private static final long HINT_NANOS = 1_000_000_000L;
+
+    private static final long NO_DEADLINE = Long.MIN_VALUE;
+
     /** The journal thread's view of the background thread. */
     public interface Background {
         /** Whether segment writes are pending, which will free memory. */
@@ -56,6 +66,7 @@ public final class GroupCommit {
     private final Journal journal;
     private final StoreFailure failure;
     private final SyncGauge syncs;
+    private final MonotonicClock clock;
     private final BackgroundScheduler scheduler;
     private final Background background;
     private final Runnable wakeJournal;
@@ -65,6 +76,7 @@ public final class GroupCommit {
     private final Queue<PendingWrite> writes = new ConcurrentLinkedQueue<>();
     private final Queue<ControlRequest> control = new ConcurrentLinkedQueue<>();
     private final Queue<ReplicaLog> hints = new ConcurrentLinkedQueue<>();
+    private final AtomicLong hintDeadlineNanos = new AtomicLong(NO_DEADLINE);
     private final Queue<CompletableFuture<Void>> drained = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable CompletableFuture<Void>> syncProbe = new AtomicReference<>();
     private final AtomicLong queuedBytes = new AtomicLong();
@@ -101,6 +113,7 @@ public final class GroupCommit {
             long queueBytes,
             long memoryBytes,
             SyncGauge syncs,
+            MonotonicClock clock,
             BackgroundScheduler scheduler,
             DirectSegmentWrites directWrites,
             StoreFailure failure,
@@ -110,6 +123,7 @@ public final class GroupCommit {
         this.journal = journal;
         this.failure = failure;
         this.syncs = syncs;
+        this.clock = clock;
         this.scheduler = scheduler;
         this.background = background;
         this.tailBytes = tailBytes;
@@ -157,6 +171,14 @@ public final class GroupCommit {
     public void scheduleHint(ReplicaLog group) {
         if (!group.awaitsHint.get() && group.awaitsHint.compareAndSet(false, true)) {
             hints.add(group);
+            setHintDeadline();
+        }
+    }
+
+    private void setHintDeadline() {
+        if (hintDeadlineNanos.get() == NO_DEADLINE
+                && hintDeadlineNanos.compareAndSet(NO_DEADLINE, clock.nanos() + HINT_NANOS)) {
+            wakeJournal.run();
         }
     }
 
@@ -236,6 +258,17 @@ public final class GroupCommit {
         }
     }
 
+    /** Returns how long the journal thread may park after an idle {@link #runOnce}. */
+    public long idleNanos() {
+        // Hints can be overdue while a control request waits for space.
+        return failure.hasFailed() ? StorageThread.UNTIL_WOKEN : Math.max(nanosUntilHints(), HINT_NANOS / 10);
+    }
+
+    private long nanosUntilHints() {
+        long deadline = hintDeadlineNanos.get();
+        return deadline == NO_DEADLINE ? StorageThread.UNTIL_WOKEN : deadline - clock.nanos();
+    }
+
     private boolean drain() throws IOException {
         clearPlan();
         boolean more = planControl(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.CHECKPOINT)));
@@ -243,10 +276,10 @@ public final class GroupCommit {
             planWrites();
         }
         if (plan.isEmpty()) {
-            return completeEmptyFrame();
+            return completeEmptyFrame() || (!more && nanosUntilHints() <= 0 && writeHintFrame());
         }
         bytesSinceHints += plan.bytes();
-        if (!more && bytesSinceHints >= HINT_BYTES) {
+        if (!more && (bytesSinceHints >= HINT_BYTES || nanosUntilHints() <= HINT_NANOS / 2)) {
             planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
         }
         boolean crowdsOutHints = !more && plan.bytes() >= Math.min(HARD_FRAME_BYTES, journal.maxBodyBytes());
@@ -372,6 +405,8 @@ public final class GroupCommit {
     }
 
     private void planHints(int limit) {
+        // Before the queue is read, so that a concurrent commit either is seen or sets a new deadline.
+        hintDeadlineNanos.set(NO_DEADLINE);
         List<ReplicaLog> requeue = new ArrayList<>();
         for (int i = 0; i < MAX_HINTS; i++) {
             ReplicaLog group = hints.peek();
@@ -399,6 +434,9 @@ public final class GroupCommit {
             }
         }
         requeue.forEach(this::scheduleHint);
+        if (!hints.isEmpty()) {
+            setHintDeadline();
+        }
     }
 
     /** Writes a frame of commit hints: after a frame without room for them, and before the store closes. */
@@ -407,14 +445,21 @@ public final class GroupCommit {
             return;
         }
         try {
-            clearPlan();
-            planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
-            if (!plan.isEmpty()) {
-                write();
-            }
+            var _ = writeHintFrame();
         } catch (IOException | RuntimeException | Error e) {
             failure.fail("the journal cannot be written", e);
         }
+    }
+
+    /** Returns false if there was nothing to write, or no space. */
+    private boolean writeHintFrame() throws IOException {
+        clearPlan();
+        planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
+        if (plan.isEmpty()) {
+            return false;
+        }
+        write();
+        return true;
     }
 
     private void writeInForeground() throws IOException {

@@ -177,6 +177,9 @@ public final class SegmentWriter {
     /** Stores one group's eligible entries. Call {@link #add} when more become eligible. */
     public void store(ReplicaLog group) throws IOException {
         SegmentState state = group.segmentState();
+        if (state.isFrozen()) {
+            return;
+        }
         LogPrefix prefix = group.pendingReset();
         if (prefix != null) {
             callbacks.resetSegments(group, prefix);

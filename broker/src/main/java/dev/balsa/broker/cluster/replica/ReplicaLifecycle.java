@@ -25,8 +25,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,6 +74,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     /** Replicas whose files may be deleted, the latest first. Guarded by {@code lock}. */
     private final Deque<RaftGroupId> stopped = new ArrayDeque<>();
+
+    /** Stopped replicas whose files have to be kept, and cannot be completed while the disk is full. */
+    private final Queue<RaftGroupId> awaitingSpace = new ConcurrentLinkedQueue<>();
 
     private boolean isDeleting;
 
@@ -169,6 +174,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         reportMissing();
         initializer.poll();
         halts.poll();
+        for (RaftGroupId group : List.copyOf(awaitingSpace)) {
+            if (awaitingSpace.remove(group)) {
+                onStopped(group);
+            }
+        }
         schedule();
     }
 
@@ -395,8 +405,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             return;
         }
         try {
-            if (localLogs.remove(group) != null) {
+            if (localLogs.containsKey(group)) {
                 dependencies.logs().drop(group);
+                localLogs.remove(group);
             }
             halts.onDeleted(group);
             dependencies.logs().rebuildMarks().remove(group);
@@ -409,7 +420,12 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 schedule();
             }
         } catch (IOException | RuntimeException e) {
-            if (e instanceof IOException failure && DiskFull.isCauseOf(failure)) {
+            boolean isDiskFull = e instanceof IOException failure && DiskFull.isCauseOf(failure);
+            if (isDiskFull && localLogs.containsKey(group)) {
+                // It stays in removing, so that no later task takes over the stopped log or its directory.
+                LOG.warn("Not enough disk space to keep the files of {}; retrying: {}", group, e.getMessage());
+                awaitingSpace.add(group);
+            } else if (isDiskFull) {
                 // The log is gone by now, so the state database soon has space again.
                 removing.remove(group);
                 defer(group, new PendingTask(ReplicaTask.DELETE, null));

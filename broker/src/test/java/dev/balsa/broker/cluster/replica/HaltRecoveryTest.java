@@ -143,6 +143,59 @@ class HaltRecoveryTest {
     }
 
     @Test
+    void logThatTheLeaderCouldNotCompareIsReportedUntilTheOperatorDeletesIt() throws IOException {
+        keepHalting();
+        assertEquals(List.of(), broker.halts().diverged().unverifiedReports());
+        broker.respond(released().setVerified(false));
+        Path orphan = Path.of("/data/orphans", orphans().getFirst());
+        List<String> reports = broker.halts().diverged().unverifiedReports();
+        assertEquals(1, reports.size());
+        assertTrue(reports.getFirst().startsWith(orphan + " holds a halted replica"), reports::toString);
+        assertEquals(List.of(), broker.halts().diverged().reports());
+
+        broker.restart();
+        assertEquals(reports, broker.halts().diverged().unverifiedReports());
+        broker.disk.rename(orphan, Path.of("/saved"));
+        broker.advance(3_000);
+        assertEquals(List.of(), broker.halts().diverged().unverifiedReports());
+    }
+
+    @Test
+    void rebuildWaitsForTheSpaceToKeepALog() {
+        keepHalting();
+        failToCompleteTheFiles();
+        assertEquals(List.of("stop g1"), broker.respond(released().setVerified(false)));
+        assertSame(original, broker.log());
+        assertReport("it is rebuilt once the disk has space");
+
+        broker.advance(3_000);
+        assertEquals(REBUILD.subList(1, 4), broker.respond(released().setVerified(false)));
+        assertEquals(1, orphans().size());
+    }
+
+    @Test
+    void deletionThatWaitsForTheSpaceToKeepALogPrecedesLaterTasks() {
+        diverge();
+        failToCompleteTheFiles();
+        broker.isMember = false;
+        broker.moveAway();
+        assertEquals(List.of("stop g1"), broker.work());
+        assertSame(original, broker.log());
+        assertEquals(List.of(), orphans());
+
+        broker.moveHere();
+        assertEquals(List.of(), broker.work());
+        assertEquals(List.of("forget g1", "flush", "start g1"), broker.advance(0));
+        assertEquals(1, orphans().size());
+        assertEquals(List.of(), broker.advance(0));
+    }
+
+    /** Fails once, at the first file that a drop adds to the directory of a marked log. */
+    private void failToCompleteTheFiles() {
+        broker.disk.fail(DISK_FULL, 1, attempt -> attempt.path().toString().contains("topics/t-0/meta"));
+    }
+
+    @Test
     void rejectedReleaseIsRepeatedAndTheReplicaReopenedEveryMinute() {
         keepHalting();
         assertEquals(
