@@ -42,6 +42,37 @@ class ClusterRecoveryTest {
     }
 
     @Test
+    void brokersWithDivergedReplicasAreNotLost() {
+        cluster.start(4, 5);
+        cluster.awaitHealthy();
+        cluster.via(1).createTopicOn("split", List.of(4, 5, 3), Map.of());
+        cluster.via(1).createTopicOn("intact", List.of(4, 5, 1), Map.of());
+        cluster.eventually(() -> cluster.via(1).produce("intact", 0, "kept"));
+        cluster.awaitHealthy();
+        cluster.isolate(3);
+        cluster.eventually(() -> cluster.via(1).produce("split", 0, "only on the majority"));
+        cluster.advance(Duration.ofSeconds(5));
+        List<ScriptedBroker> diverging = List.of(cluster.broker(4), cluster.broker(5));
+        diverging.forEach(ScriptedBroker::expectHalts);
+        cluster.broker(3).seizeLeadership("split-0");
+        cluster.await(
+                "broker 3 leads",
+                () -> cluster.broker(3).replica("split-0").status().committedInTerm());
+        cluster.heal();
+        cluster.await(
+                "the replicas have stopped",
+                () -> diverging.stream().allMatch(broker -> broker.hasFile("topics/split-0/diverged")));
+        cluster.kill(1, 2);
+        cluster.advance(Duration.ofSeconds(10));
+
+        assertEquals(List.of(1, 2), plan(3).getUnreachableBrokersList());
+        cluster.via(3).recover(1, 2);
+
+        assertEquals(List.of("kept"), cluster.retry(() -> cluster.via(3).values("intact", 0)));
+        assertTrue(diverging.stream().allMatch(broker -> broker.hasFile("topics/split-0/diverged")));
+    }
+
+    @Test
     void twoWipedDisksLoseOnlyThePartitionsWithoutASurvivor() {
         cluster.via(1).createTopic("single", 3, 1);
         cluster.via(1).createTopic("double", 3, 2);

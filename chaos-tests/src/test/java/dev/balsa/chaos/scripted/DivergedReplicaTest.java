@@ -75,6 +75,59 @@ class DivergedReplicaTest {
     }
 
     @Test
+    void replicaWhoseLogStartsAfterTheEndOfTheLeadersLogHasDiverged() {
+        cluster.isolate(3);
+        for (int i = 0; i < 30; i++) {
+            cluster.eventually(() -> cluster.via(1).produce("t", 0, "old"));
+        }
+        advanceLogStart(1);
+        cluster.await("retention", () -> status(2).baseIndex() > 30);
+
+        splitTheGroup();
+
+        awaitDivergence(1, "topics/t-0");
+        awaitDivergence(2, "topics/t-0");
+    }
+
+    @Test
+    void killedReplicaRemembersWhatItHadCommitted() {
+        seizeLeadership("only on the majority");
+        cluster.kill(1, 2);
+        cluster.isolate(1);
+        cluster.broker(1).launch();
+        cluster.broker(2).launch();
+        cluster.advance(Duration.ofSeconds(10));
+
+        cluster.heal();
+
+        awaitDivergence(1, "topics/t-0");
+        awaitDivergence(2, "topics/t-0");
+    }
+
+    @Test
+    void fullDiskDelaysTheMoveToOrphans() throws IOException {
+        ScriptedBroker broker = cluster.broker(1);
+        seizeLeadership("only on the majority" + "y".repeat(60_000));
+        cluster.heal();
+        awaitDivergence(1, "topics/t-0");
+        awaitDivergence(2, "topics/t-0");
+        cluster.kill(1);
+        cluster.start(1);
+        broker.fillDisk();
+        cluster.advance(Duration.ofSeconds(10));
+        broker.disk().leaveFree(30_000);
+        cluster.advance(Duration.ofSeconds(5));
+        broker.disk().leaveFree(30_000);
+
+        cluster.eventually(() -> cluster.via(3).reassign("t", 0, List.of(3)));
+        cluster.advance(Duration.ofSeconds(30));
+        broker.freeDisk();
+
+        awaitDivergence(1, "orphans/t-0");
+        assertTrue(holds(broker, "orphans/t-0", "only on the majority"));
+    }
+
+    @Test
     void brokerWhoseMetadataLogHasDivergedDoesNotStartAgain() {
         cluster.isolate(3);
         cluster.via(1).alterTopic("t", "retention.ms", "100000000");
@@ -139,6 +192,8 @@ class DivergedReplicaTest {
         var failure =
                 assertThrows(InvariantViolation.class, () -> cluster.via(1).recover(2, 3));
         assertTrue(failure.getMessage().contains("delete the file `diverged`"), failure::getMessage);
+        // The metadata log does not wait for that partition.
+        cluster.via(1).createTopicOn("other", List.of(1), Map.of());
 
         cluster.stop(1);
         cluster.broker(1).disk().delete(cluster.broker(1).path("topics/t-0/diverged"));
@@ -168,14 +223,18 @@ class DivergedReplicaTest {
 
     /** Broker 3 takes over with a log that lacks a committed record. */
     private void splitTheGroup() {
+        seizeLeadership("only on the majority");
+        cluster.heal();
+    }
+
+    private void seizeLeadership(String missedValue) {
         cluster.isolate(3);
-        cluster.eventually(() -> cluster.via(1).produce("t", 0, "only on the majority"));
+        cluster.eventually(() -> cluster.via(1).produce("t", 0, missedValue));
         cluster.advance(Duration.ofSeconds(5));
         cluster.broker(1).expectHalts();
         cluster.broker(2).expectHalts();
         cluster.broker(3).seizeLeadership("t-0");
         cluster.await("broker 3 leads", () -> status(3).committedInTerm());
-        cluster.heal();
     }
 
     private void advanceLogStart(int broker) {

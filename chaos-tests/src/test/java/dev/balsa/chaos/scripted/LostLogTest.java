@@ -45,6 +45,35 @@ class LostLogTest {
     }
 
     @Test
+    void recoveryContinuesFromRebuiltReplicasThatAreAMajorityOfTheAssignment() {
+        cluster.via(1).createTopicOn("t", List.of(4, 5, 1, 2, 3), Map.of());
+        cluster.awaitHealthy();
+        for (int i = 0; i < 60; i++) {
+            cluster.eventually(() -> cluster.via(4).produce("t", 0, PADDING));
+        }
+        cluster.advance(Duration.ofSeconds(3));
+        for (int id : List.of(1, 2, 3)) {
+            cluster.limitRate(4, id, 3000);
+            cluster.limitRate(5, id, 3000);
+            cluster.broker(id).halt("t-0", Integer.MAX_VALUE);
+            cluster.await(
+                    "the replica is being rebuilt",
+                    () -> cluster.broker(id).runsReplica("t-0")
+                            && status(id).logId() != Configuration.INITIAL_LOG_ID
+                            && status(id).lastIndex() > 0);
+        }
+        cluster.kill(4, 5);
+        cluster.heal();
+        cluster.advance(Duration.ofSeconds(15));
+        assertTrue(Stream.of(1, 2, 3)
+                .allMatch(id -> status(id).configuration().voters().isEmpty()));
+
+        cluster.via(1).recover(4, 5);
+
+        cluster.eventually(() -> cluster.via(1).produce("t", 0, "after"));
+    }
+
+    @Test
     void replicasThatReturnWithASnapshotElectNoSecondLeader() {
         createTopicOn(List.of(1, 2, 3), Map.of("segment.bytes", "1MiB"));
         moveTo(1, 2, 4);

@@ -114,7 +114,7 @@ public final class MaintenanceApi {
                     .addAllLostVoters(group.lostVoters())
                     .setSourceBroker(source == null ? -1 : source.id().brokerId())
                     .setEndOffset(source == null ? 0 : source.recoverableOffset())
-                    .setBlockedBy(group.step() instanceof RecoveryStep.Blocked(String reason) ? reason : "");
+                    .setBlockedBy(group.step() instanceof RecoveryStep.Blocked blocked ? blocked.reason() : "");
         }
         return response.build();
     }

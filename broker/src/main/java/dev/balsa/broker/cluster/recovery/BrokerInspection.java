@@ -9,13 +9,19 @@ import java.util.List;
  *
  * @param metadataVersion the index up to which it has applied the metadata log
  * @param fenced the data directories that it no longer exchanges Raft messages with
+ * @param stopped the Raft groups whose log it has but cannot inspect, because the replica has halted or diverged
  */
 public record BrokerInspection(
-        ReplicaId directory, long metadataVersion, List<ReplicaId> fenced, List<Survivor> replicas) {
+        ReplicaId directory,
+        long metadataVersion,
+        List<ReplicaId> fenced,
+        List<Survivor> replicas,
+        List<RaftGroupId> stopped) {
 
     public BrokerInspection {
         fenced = List.copyOf(fenced);
         replicas = List.copyOf(replicas);
+        stopped = List.copyOf(stopped);
     }
 
     boolean isActiveController() {

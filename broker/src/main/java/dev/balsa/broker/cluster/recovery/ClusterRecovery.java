@@ -158,10 +158,13 @@ public final class ClusterRecovery {
     }
 
     private List<? extends CompletableFuture<?>> nextStep(
-            RecoveryPlanner planner, List<LostGroup> groups, MetadataImage earlier, boolean isController) {
-        if (groups.stream().anyMatch(group -> group.step() instanceof RecoveryStep.Blocked)) {
+            RecoveryPlanner planner, List<LostGroup> lostGroups, MetadataImage earlier, boolean isController) {
+        if (lostGroups.stream().anyMatch(LostGroup::blocksAll)) {
             return List.of();
         }
+        List<LostGroup> groups = lostGroups.stream()
+                .filter(group -> !(group.step() instanceof RecoveryStep.Blocked))
+                .toList();
         // Sources are chosen from an inspection made behind the complete fence, when the surviving logs can no longer
         // change.
         SortedSet<ReplicaId> lost = groups.isEmpty() ? planner.fenced() : planner.lostDirectories();

@@ -62,12 +62,10 @@ public final class LocalRecovery {
         this.wallClock = wallClock;
     }
 
+    /** Must not fail with a reason whose status is UNAVAILABLE, which the caller takes for a lost broker. */
     CompletableFuture<BrokerInspection> inspect() {
         // In this order, so that the reported logs are no older than the reported fence.
-        return fenced().thenCompose(fenced -> host.inspect()
-                .thenCompose(this::survivors)
-                .thenApply(
-                        survivors -> new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
+        return fenced().thenCompose(fenced -> host.inspect().thenCompose(replicas -> inspection(fenced, replicas)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */
@@ -165,21 +163,18 @@ public final class LocalRecovery {
                                 + " during the recovery; repeat the dry run");
     }
 
-    private CompletableFuture<List<Survivor>> survivors(List<ReplicaInspection> replicas) {
-        // A log that is not inspected would pass for lost, and the recovery would continue from a shorter one.
-        Set<RaftGroupId> unseen = new TreeSet<>(haltedGroups.get());
-        replicas.forEach(replica -> unseen.remove(replica.group()));
-        if (!unseen.isEmpty()) {
-            return Futures.failed(
-                    ErrorReason.NO_LEADER,
-                    "broker " + self.brokerId() + " has stopped its halted or diverged replicas of " + unseen
-                            + "; try again. If this persists, restart that broker; to recover from a diverged replica, first"
-                            + " delete the file `diverged` in its directory");
-        }
+    private CompletableFuture<BrokerInspection> inspection(List<ReplicaId> fenced, List<ReplicaInspection> replicas) {
+        // A log that is not reported would pass for lost, and the recovery would continue from a shorter one.
+        Set<RaftGroupId> stopped = new TreeSet<>(haltedGroups.get());
+        replicas.forEach(replica -> stopped.remove(replica.group()));
         var survivors = replicas.stream().map(this::survivor).toList();
         return Futures.allDone(survivors)
-                .thenApply(_ ->
-                        survivors.stream().map(CompletableFuture::resultNow).toList());
+                .thenApply(_ -> new BrokerInspection(
+                        self,
+                        metadata.image().version(),
+                        fenced,
+                        survivors.stream().map(CompletableFuture::resultNow).toList(),
+                        List.copyOf(stopped)));
     }
 
     private CompletableFuture<Survivor> survivor(ReplicaInspection replica) {

@@ -18,4 +18,8 @@ public record LostGroup(
     public LostGroup {
         lostVoters = List.copyOf(lostVoters);
     }
+
+    boolean blocksAll() {
+        return step instanceof RecoveryStep.Blocked blocked && blocked.blocksAll();
+    }
 }

@@ -25,6 +25,8 @@ final class RecoveryMessages {
                 .addAllFenced(Ids.toMessages(broker.fenced()))
                 .addAllReplicas(
                         broker.replicas().stream().map(RecoveryMessages::encode).toList())
+                .addAllStoppedGroupIds(
+                        broker.stopped().stream().map(RaftGroupId::value).toList())
                 .build();
     }
 
@@ -80,7 +82,8 @@ final class RecoveryMessages {
                 Ids.replicas(message.getFencedList()),
                 message.getReplicasList().stream()
                         .map(replica -> decode(directory, replica))
-                        .toList());
+                        .toList(),
+                message.getStoppedGroupIdsList().stream().map(RaftGroupId::new).toList());
     }
 
     static RecoveryStep.Force decode(ReplicaId recipient, ForcedGroup message) {

@@ -44,6 +44,9 @@ final class RecoveryPlanner {
     private final NavigableMap<Integer, BrokerInspection> live = new TreeMap<>();
     private final NavigableMap<RaftGroupId, List<Survivor>> survivors = new TreeMap<>();
 
+    /** The replicas that have a log but take no part in their Raft group, because they have halted or diverged. */
+    private final NavigableMap<RaftGroupId, List<ReplicaId>> stopped = new TreeMap<>();
+
     RecoveryPlanner(MetadataImage image, List<BrokerInspection> inspections) {
         this.image = image;
         inspections.forEach(broker -> fenced.addAll(broker.fenced()));
@@ -58,6 +61,11 @@ final class RecoveryPlanner {
                         .computeIfAbsent(replica.group(), _ -> new ArrayList<>())
                         .add(replica);
             }
+            Stream<RaftGroupId> halted =
+                    broker.replicas().stream().filter(Survivor::halted).map(Survivor::group);
+            Stream.concat(halted, broker.stopped().stream())
+                    .forEach(group -> stopped.computeIfAbsent(group, _ -> new ArrayList<>())
+                            .add(broker.directory()));
         }
     }
 
@@ -115,7 +123,7 @@ final class RecoveryPlanner {
     List<LostGroup> lostGroups() {
         List<LostGroup> lost = new ArrayList<>();
         planFromSurvivor(METADATA, survivors.getOrDefault(RaftGroupId.METADATA, List.of()))
-                .ifPresent(lost::add);
+                .ifPresent(plan -> lost.add(blockIfStopped(RaftGroupId.METADATA, plan)));
         image.partitions().forEach((group, assignment) -> {
             PartitionId name =
                     new PartitionId(assignment.topic(), assignment.partition().partition());
@@ -123,9 +131,29 @@ final class RecoveryPlanner {
             Optional<LostGroup> plan = replicas.stream().allMatch(Survivor::isBlank)
                     ? planEmpty(name, assignment.partition(), replicas)
                     : planFromSurvivor(name, replicas);
-            plan.ifPresent(lost::add);
+            plan.ifPresent(planned -> lost.add(blockIfStopped(group, planned)));
         });
         return lost;
+    }
+
+    /** A stopped replica may have records that no other has, so only the operator can give it up. */
+    private LostGroup blockIfStopped(RaftGroupId group, LostGroup plan) {
+        List<ReplicaId> replicas = stopped.get(group);
+        if (replicas == null || plan.blocksAll()) {
+            return plan;
+        }
+        String reason = "its replicas on brokers " + brokerIds(replicas.stream()) + " have halted or diverged; to use"
+                + " such a replica, stop its broker, delete the file `diverged` if the replica's directory has one, and"
+                + " start the broker; to do without it, stop its broker and declare that lost";
+        return new LostGroup(
+                plan.partition(),
+                plan.lostVoters(),
+                plan.source(),
+                new RecoveryStep.Blocked(reason, /* blocksAll= */ false));
+    }
+
+    private boolean isStopped(RaftGroupId group, ReplicaId replica) {
+        return stopped.getOrDefault(group, List.of()).contains(replica);
     }
 
     /** Returns the log end offset of each partition to recover. Skips internal topics, which no group consumes. */
@@ -205,19 +233,27 @@ final class RecoveryPlanner {
      * its replica, and if it has created another since, that one has no vote in the candidate's configuration.
      */
     private boolean canVote(ReplicaId voter, Survivor candidate, List<Survivor> replicas) {
+        return hasLog(candidate.group(), voter, candidate.configuration().logIdOf(voter), replicas);
+    }
+
+    /** Whether the voter runs the log with this id, or is about to create it. */
+    private boolean hasLog(RaftGroupId group, ReplicaId voter, long logId, List<Survivor> replicas) {
+        if (!isLive(voter) || isStopped(group, voter)) {
+            return false;
+        }
         for (Survivor replica : replicas) {
             if (replica.id().equals(voter)) {
-                return replica.isVoterIn(candidate.configuration());
+                return replica.logId() == logId;
             }
         }
-        PartitionAssignment assignment = image.partition(candidate.group());
-        return isLive(voter)
-                && (assignment == null
-                        || image.placedReplicas(assignment.partition()).contains(voter));
+        PartitionAssignment assignment = image.partition(group);
+        return logId == Configuration.INITIAL_LOG_ID
+                && (assignment == null || assignment.partition().isInitialVoter(voter));
     }
 
     private Optional<LostGroup> planEmpty(PartitionId name, PartitionImage partition, List<Survivor> replicas) {
-        List<Integer> lostVoters = brokerIds(partition.replicas().stream().filter(voter -> !isLive(voter)));
+        List<Integer> lostVoters = brokerIds(partition.replicas().stream()
+                .filter(voter -> !hasLog(partition.group(), voter, Configuration.INITIAL_LOG_ID, replicas)));
         if (2 * lostVoters.size() < partition.replicas().size()) {
             // A new partition whose replicas are still being created.
             return Optional.empty();
@@ -255,8 +291,10 @@ final class RecoveryPlanner {
                 .filter(id -> !image.membership().isDecommissioning(id))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (brokers.isEmpty()) {
-            return new RecoveryStep.Blocked("no running broker can host it; start one of brokers " + partition.brokers()
-                    + " with an empty data directory");
+            return new RecoveryStep.Blocked(
+                    "no running broker can host it; start one of brokers " + partition.brokers()
+                            + " with an empty data directory",
+                    /* blocksAll= */ true);
         }
         Collections.rotate(brokers, Math.floorMod(partition.group().value(), brokers.size()));
         brokers.addAll(partition.brokers());
@@ -268,12 +306,10 @@ final class RecoveryPlanner {
         for (Survivor replica : replicas) {
             ReplicaId leader = replica.leader();
             if (leader != null) {
-                return new RecoveryStep.Blocked("broker " + replica.id().brokerId() + " still sees broker "
-                        + leader.brokerId() + " as the leader; stop the brokers that are declared lost");
-            }
-            if (replica.halted()) {
-                return new RecoveryStep.Blocked("the replica on broker "
-                        + replica.id().brokerId() + " has halted; restart that broker, or stop it and declare it lost");
+                return new RecoveryStep.Blocked(
+                        "broker " + replica.id().brokerId() + " still sees broker " + leader.brokerId()
+                                + " as the leader; stop the brokers that are declared lost",
+                        /* blocksAll= */ true);
             }
             term = Math.max(term, replica.term());
         }

@@ -47,6 +47,10 @@ public sealed interface RecoveryStep {
     /** Waits for the assigned brokers to create their empty replicas. */
     record AwaitReplicas() implements RecoveryStep {}
 
-    /** Recovery is unsafe or impossible at the moment; the reason is shown to the operator. */
-    record Blocked(String reason) implements RecoveryStep {}
+    /**
+     * Recovery is unsafe or impossible at the moment; the reason is shown to the operator.
+     *
+     * @param blocksAll whether the other Raft groups have to wait too
+     */
+    record Blocked(String reason, boolean blocksAll) implements RecoveryStep {}
 }

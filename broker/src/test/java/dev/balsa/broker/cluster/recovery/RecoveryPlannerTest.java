@@ -82,7 +82,7 @@ class RecoveryPlannerTest {
         return new RecoveryPlanner(
                         MetadataImage.EMPTY,
                         Arrays.stream(replicas)
-                                .map(replica -> new BrokerInspection(replica.id(), 0, List.of(), List.of(replica)))
+                                .map(replica -> new BrokerInspection(replica.id(), 0, List.of(), List.of(replica), List.of()))
                                 .toList())
                 .lostGroups();
     }
@@ -224,16 +224,99 @@ class RecoveryPlannerTest {
         var planner = new RecoveryPlanner(
                 imageWithTopic("t"),
                 List.of(
-                        new BrokerInspection(id(1), 0, List.of(), List.of(survivor)),
-                        new BrokerInspection(id(2), 0, List.of(), List.of())));
+                        new BrokerInspection(id(1), 0, List.of(), List.of(survivor), List.of()),
+                        new BrokerInspection(id(2), 0, List.of(), List.of(), List.of())));
         return planner.truncations(planner.lostGroups());
     }
 
+    @Test
+    void stoppedReplicaHasNoVoteAndBlocksOnlyAPartitionWithoutAMajority() {
+        MetadataImage image = imageWithTopic("t", ids(1, 2, 3));
+        var stopped = new BrokerInspection(id(2), 0, List.of(), List.of(), List.of(PARTITION));
+        Configuration voters = Configuration.ofVoters(ids(1, 2, 3));
+
+        assertEquals(List.of(), plan(image, hosting(1, 0, voters), stopped, hosting(3, 0, voters)));
+        for (BrokerInspection other : List.of(hosting(1, 0, voters), withoutReplica(1))) {
+            LostGroup lost = plan(image, other, stopped).getFirst();
+            assertEquals(List.of(2, 3), lost.lostVoters());
+            assertFalse(assertInstanceOf(RecoveryStep.Blocked.class, lost.step()).blocksAll());
+        }
+    }
+
+    @Test
+    void haltedReplicaHasNoVote() {
+        Survivor halted = survivor(2, null, true, ids(1, 2, 3), committed(4), 0, 0);
+
+        assertFalse(step(RecoveryStep.Blocked.class, replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)), halted)
+                .blocksAll());
+    }
+
+    @Test
+    void visibleLeaderBlocksAllGroupsEvenBesideAHaltedReplica() {
+        Survivor halted = survivor(1, null, true, FIVE, committed(4), 0, 0);
+
+        assertTrue(step(RecoveryStep.Blocked.class, halted, survivor(2, id(3), false, FIVE, committed(4), 0, 0))
+                .blocksAll());
+    }
+
+    @Test
+    void rebuiltReplicasWithoutAConfigurationAreNoNewPartition() {
+        MetadataImage image = imageWithTopic("t", ids(1, 2, 3));
+        Configuration none = Configuration.EMPTY;
+
+        assertEquals(List.of(), plan(image, hosting(1, 0, none), hosting(2, 0, none)));
+        assertEquals(List.of(), plan(image, hosting(1, 0, none), withoutReplica(2)));
+        assertForced(plan(image, hosting(1, 7, none), hosting(2, 9, none)));
+        assertForced(plan(image, hosting(1, 0, none), hosting(2, 9, none)));
+        assertForced(plan(reported(image), hosting(1, 0, none), withoutReplica(2)));
+    }
+
+    @Test
+    void brokerWithoutAReplicaVotesOnlyIfItWillCreateTheInitialLog() {
+        MetadataImage image = imageWithTopic("t", ids(1, 2, 3));
+        Configuration initial = Configuration.ofVoters(ids(1, 2, 3));
+        Configuration later = initial.withLogIds(voter -> voter.equals(id(2)) ? 7 : 0);
+
+        assertEquals(List.of(), plan(image, hosting(1, 0, initial), withoutReplica(2)));
+        assertForced(plan(image, hosting(1, 0, later), withoutReplica(2)));
+        assertForced(plan(reported(image), hosting(1, 0, initial), withoutReplica(2)));
+    }
+
+    private static void assertForced(List<LostGroup> plan) {
+        assertEquals(1, plan.size());
+        assertInstanceOf(RecoveryStep.Force.class, plan.getFirst().step());
+    }
+
+    private static List<LostGroup> plan(MetadataImage image, BrokerInspection... brokers) {
+        return new RecoveryPlanner(image, List.of(brokers)).lostGroups();
+    }
+
+    private static BrokerInspection hosting(int broker, long logId, Configuration configuration) {
+        boolean isVoter = configuration.isVoter(id(broker), logId);
+        var replica = new Survivor(
+                PARTITION, id(broker), logId, 1, null, false, false, isVoter, configuration, committed(4), 4, 0, 0);
+        return new BrokerInspection(id(broker), 0, List.of(), List.of(replica), List.of());
+    }
+
+    private static BrokerInspection withoutReplica(int broker) {
+        return new BrokerInspection(id(broker), 0, List.of(), List.of(), List.of());
+    }
+
+    private static MetadataImage reported(MetadataImage image) {
+        return new ImageBuilder(image)
+                .apply(MetadataRecords.replicasChanged(PARTITION, ids(1, 2, 3)))
+                .image();
+    }
+
     private static MetadataImage imageWithTopic(String name) {
+        return imageWithTopic(name, ids(1));
+    }
+
+    private static MetadataImage imageWithTopic(String name, List<ReplicaId> replicas) {
         UUID topicId = new UUID(1, 1);
         return new ImageBuilder(MetadataImage.EMPTY)
                 .apply(MetadataRecords.topicCreated(name, topicId, 1, new TreeMap<>()))
-                .apply(MetadataRecords.partitionCreated(topicId, new PartitionImage(0, PARTITION, ids(1))))
+                .apply(MetadataRecords.partitionCreated(topicId, new PartitionImage(0, PARTITION, replicas)))
                 .image();
     }
 
@@ -256,8 +339,8 @@ class RecoveryPlannerTest {
         var planner = new RecoveryPlanner(
                 imageWithTopic(GroupTopic.NAME),
                 List.of(
-                        new BrokerInspection(id(1), 7, List.of(), List.of(coordinator)),
-                        new BrokerInspection(id(2), 0, List.of(), List.of())));
+                        new BrokerInspection(id(1), 7, List.of(), List.of(coordinator), List.of()),
+                        new BrokerInspection(id(2), 0, List.of(), List.of(), List.of())));
         assertTrue(planner.haveCoordinatorsApplied(7));
         assertFalse(planner.haveCoordinatorsApplied(8));
     }
