@@ -62,10 +62,10 @@ class CommitHintsTest {
         fixture.store().close();
 
         try (var store = JournaledLogStore.open(fixture.disk, StoreFixture.DIRECTORY, StoreFixture.SMALL)) {
-            long frames = store.stats().frames();
-            store.groups().getFirst().onCommitted(1);
-            assertTimeoutPreemptively(Duration.ofSeconds(30), () -> {
-                while (store.stats().frames() == frames && !Thread.interrupted()) {
+            ReplicaLog log = (ReplicaLog) store.groups().getFirst();
+            log.onCommitted(1);
+            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> {
+                while (log.journalState().hintedIndex() == 0 && !Thread.interrupted()) {
                     Thread.onSpinWait();
                 }
             });
