@@ -73,8 +73,7 @@ class OverloadTest {
     @Test
     @Tag("full")
     void brokersWithSpareCpuSuspectNoBusyLeader() {
-        // With less, the 512 writes that an idle broker admits at once would block its loop for an election timeout.
-        cluster.broker(3).limitCpu(5);
+        cluster.broker(3).limitCpu(CPU_PERCENT);
         for (int producers = 0; producers < 3; producers++) {
             cluster.flood(TOPIC, PARTITIONS, RECORDS_PER_SECOND, /* recordBytes= */ 100);
         }

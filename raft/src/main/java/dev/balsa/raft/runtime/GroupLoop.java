@@ -90,7 +90,7 @@ final class GroupLoop {
     private List<HostedGroup> flushing = new ArrayList<>();
     private boolean isStoreFailed;
 
-    /** Counts events and the messages in them, since one frame can hold thousands. */
+    /** Counts events and the messages and entries in them, since one frame can hold thousands. */
     private int workSinceClockCheck;
 
     /**
@@ -132,7 +132,6 @@ final class GroupLoop {
     void onMessages(List<GroupMessage> messages, Runnable processed) {
         (isControl(messages) ? control : mailbox).add(() -> {
             messages.forEach(this::deliver);
-            workSinceClockCheck += messages.size();
             processed.run();
         });
         wakeUp.run();
@@ -251,9 +250,13 @@ final class GroupLoop {
         // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
         // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
+        boolean isSending = !outbox.isEmpty();
         completeDurableWrites();
         drainControl();
-        drainMailbox();
+        // New work waits until the entries of the previous work have been sent.
+        if (!isSending) {
+            drainMailbox();
+        }
         ticks.onEventsProcessed(dependencies.clock().nanos(), hasEvents());
         flush();
         advanceScan();
@@ -270,7 +273,7 @@ final class GroupLoop {
     /** Whether any work other than ticks is pending. */
     boolean hasWork() {
         boolean hasDurableWrites = writeQueues.values().stream().anyMatch(JournalWriteQueue::hasDurableWrites);
-        return hasDurableWrites || !dirty.isEmpty() || hasEvents() || !scans.isEmpty();
+        return hasDurableWrites || !dirty.isEmpty() || !outbox.isEmpty() || hasEvents() || !scans.isEmpty();
     }
 
     private boolean hasEvents() {
@@ -395,7 +398,7 @@ final class GroupLoop {
         }
         if (ticks.pollLag(nowNanos)) {
             liveness.repeatPings();
-            outbox.flush(dependencies.transport());
+            sendMessages();
         }
     }
 
@@ -440,7 +443,7 @@ final class GroupLoop {
 
     /**
      * Submits writes, then sends messages, then notifies listeners, so that listeners see only effects already passed
-     * to storage and transport.
+     * to storage and transport, except for entries that {@link #sendMessages} defers.
      */
     private void flush() {
         for (int round = 0; round < MAX_ROUNDS && !dirty.isEmpty(); round++) {
@@ -448,14 +451,30 @@ final class GroupLoop {
             dirty = flushing;
             flushing = batch;
             batch.forEach(HostedGroup::executeEffects);
-            outbox.flush(dependencies.transport());
+            sendMessages();
             batch.forEach(HostedGroup::notifyListener);
             batch.clear();
+        }
+        sendMessages();
+    }
+
+    /**
+     * A loop that is short of CPU time may need longer than an election timeout to send one iteration's entries. If the
+     * first part is slow, the others wait for later iterations, so that pings and their responses go out in between.
+     */
+    private void sendMessages() {
+        if (outbox.hasSeveralParts()) {
+            long startNanos = dependencies.clock().nanos();
+            outbox.sendPart(dependencies.transport());
+            if (dependencies.clock().nanos() - startNanos > MAX_ITERATION_NANOS) {
+                return;
+            }
         }
         outbox.flush(dependencies.transport());
     }
 
     private void deliver(GroupMessage message) {
+        workSinceClockCheck += 1 + message.entryCount();
         lastSeen.put(message.from().brokerId(), message.from());
         HostedGroup group = groups.get(message.group());
         if (message.message() instanceof RaftMessage.Liveness forSession) {

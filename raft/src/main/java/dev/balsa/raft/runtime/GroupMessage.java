@@ -16,6 +16,12 @@ public record GroupMessage(RaftGroupId group, ReplicaId from, long logId, Replic
         this(group, from, Configuration.INITIAL_LOG_ID, to, message);
     }
 
+    public int entryCount() {
+        return message instanceof RaftMessage.AppendEntries append
+                ? append.entries().size()
+                : 0;
+    }
+
     /**
      * Whether this replica is the recipient. Messages for an earlier incarnation are dropped, except ObserverHello: an
      * observer that was offline may know only replaced replicas.

@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the event and time limits of one iteration. */
@@ -65,12 +68,25 @@ class IterationBoundsTest {
     }
 
     @Test
-    void checksTheTimeAfterALargeFrame() {
+    void checksTheTimeAfterAFrameOfManyMessages() {
+        assertOneFramePerIteration(100, List.of());
+    }
+
+    @Test
+    void checksTheTimeAfterAFrameOfManyEntries() {
+        assertOneFramePerIteration(
+                1,
+                LongStream.rangeClosed(1, 100)
+                        .mapToObj(index -> new Entry(index, 1, EntryKind.DATA, new byte[1], null))
+                        .toList());
+    }
+
+    private void assertOneFramePerIteration(int messages, List<Entry> entries) {
         ReplicaId replica = new ReplicaId(1, new UUID(1, 1));
         GroupMessage message = new GroupMessage(
-                new RaftGroupId(1), replica, replica, new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of()));
+                new RaftGroupId(1), replica, replica, new RaftMessage.AppendEntries(1, 1, 0, 0, 0, entries));
         for (int i = 0; i < 10; i++) {
-            host.onMessages(Collections.nCopies(100, message), processed::incrementAndGet);
+            host.onMessages(Collections.nCopies(messages, message), processed::incrementAndGet);
         }
         nanosPerClockRead = 2 * GroupLoop.MAX_ITERATION_NANOS;
         assertTrue(host.iterate(nowNanos), "there is more");

@@ -13,6 +13,7 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.core.TransferFailure;
+import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.TestCluster.Broker;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +88,31 @@ class OverloadTest {
         cluster.run(3_000);
         assertTrue(leader.listener(GROUP).group.mayServeReads(cluster.nowNanos));
         assertEquals(before, roleChanges());
+    }
+
+    /** One iteration's entries take three election timeouts to send. */
+    @Test
+    void pingsContinueWhileManyEntriesAreSent() {
+        start(50);
+        long before = roleChanges();
+        String[] texts = IntStream.range(0, 10).mapToObj(Integer::toString).toArray(String[]::new);
+        cluster.nanosPerSentEntry = 3 * MS;
+        leader.sent.clear();
+
+        leader.listeners.keySet().forEach(group -> cluster.propose(leader, group, 1, texts));
+        cluster.run(6_000);
+
+        assertEquals(before, roleChanges());
+        assertTrue(follower.listeners.values().stream()
+                .allMatch(listener -> listener.texts().equals(List.of(texts))));
+        List<Long> pingNanos = leader.sent.stream()
+                .filter(frame -> frame.to() == follower.id
+                        && frame.messages().stream().anyMatch(each -> each.message() instanceof RaftMessage.Ping))
+                .map(TestCluster.Frame::atNanos)
+                .toList();
+        for (int i = 1; i < pingNanos.size(); i++) {
+            assertTrue(pingNanos.get(i) - pingNanos.get(i - 1) < 900 * MS, pingNanos::toString);
+        }
     }
 
     /** The heartbeats of all groups would need four times the CPU time of each broker. */

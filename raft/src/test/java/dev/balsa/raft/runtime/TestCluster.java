@@ -89,6 +89,9 @@ final class TestCluster {
     /** The CPU time of sending or receiving a message. */
     long nanosPerMessage;
 
+    /** The CPU time of sending an entry. */
+    long nanosPerSentEntry;
+
     /** Applies to brokers that boot later. */
     boolean usesSessions;
 
@@ -309,7 +312,7 @@ final class TestCluster {
 
         @Override
         public void send(int brokerId, List<GroupMessage> messages) {
-            from.busyNanos += messages.size() * nanosPerMessage;
+            messages.forEach(message -> from.busyNanos += nanosPerMessage + message.entryCount() * nanosPerSentEntry);
             Frame frame = new Frame(nowNanos + from.busyNanos, from.id, brokerId, messages);
             from.sent.add(frame);
             inFlight.add(frame);

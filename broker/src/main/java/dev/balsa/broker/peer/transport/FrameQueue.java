@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class FrameQueue {
     private static final int MAX_ANNOUNCEMENTS_PER_FRAME = 4096;
 
+    /** The receiver's event loop handles no ping during a frame, and small entries cost as much time as large ones. */
+    static final int FRAME_TARGET_ENTRIES = 128;
+
     /** The default queue holds two large entries, whatever their size, and has room for others beside them. */
     private static final int MAX_CHARGED_BYTES = 12 << 20;
 
@@ -129,7 +132,8 @@ final class FrameQueue {
         PeerFrame.Builder frame = PeerFrame.newBuilder();
         HeartbeatMapper heartbeats = new HeartbeatMapper(frame);
         long bytes = 0;
-        while (!messages.isEmpty() && bytes < settings.frameTargetBytes()) {
+        int entryCount = 0;
+        while (!messages.isEmpty() && bytes < settings.frameTargetBytes() && entryCount < FRAME_TARGET_ENTRIES) {
             GroupMessage message = messages.getFirst();
             long size = MessageMapper.maxEncodedBytes(message.message());
             if (bytes > 0 && bytes + size > settings.frameMaxBytes()) {
@@ -153,6 +157,7 @@ final class FrameQueue {
             }
             release(message);
             bytes += size;
+            entryCount += message.entryCount();
         }
         Iterator<RaftGroupId> waiting = announcements.iterator();
         while (waiting.hasNext() && frame.getAnnouncementsCount() < MAX_ANNOUNCEMENTS_PER_FRAME) {

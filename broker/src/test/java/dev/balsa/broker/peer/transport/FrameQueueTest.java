@@ -58,6 +58,13 @@ class FrameQueueTest {
     }
 
     @Test
+    void splitsFramesOfManySmallEntries() {
+        add(FrameQueue.FRAME_TARGET_ENTRIES + 1, append(100));
+        assertEquals(FrameQueue.FRAME_TARGET_ENTRIES, queue.next().getMessagesCount());
+        assertEquals(1, queue.next().getMessagesCount());
+    }
+
+    @Test
     void largeMessageGetsItsOwnFrame() {
         add(1, append(100));
         add(1, append(5 << 20));
