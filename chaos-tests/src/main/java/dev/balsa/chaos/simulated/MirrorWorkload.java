@@ -63,7 +63,10 @@ final class MirrorWorkload implements Workload {
 
     @Override
     public void checkRestored(SimulatedClientContext restored) {
-        await(load.checkRestored(() -> processes.start(restored)), "the restored mirror topics are not promoted");
+        await(
+                load.checkRestored(
+                        () -> processes.start(restored), restored.brokers().size()),
+                "the restored mirror topics are not promoted");
         processes.killAll();
     }
 

@@ -24,13 +24,13 @@ public final class MirrorLoad {
     public static final String TARGETED_PARTITION = SourceTraffic.INPUT + "-0";
 
     private static final String LOCAL_WORKERS = "local-workers";
+    private static final int REPLICATION_FACTOR = 3;
 
     private final WorkloadContext context;
     private final Set<Feature> features;
     private final Randomness random;
     private final ModelCluster source;
     private final SourceTraffic traffic;
-    private final MirrorOperator operator;
     private final MovedClients moved;
     private final CopyQueue queue;
     private final TaskProcess driver;
@@ -40,6 +40,7 @@ public final class MirrorLoad {
     private final boolean acceptsGaps;
     private final boolean isForced;
     private final CompletableFuture<Boolean> healed = new CompletableFuture<>();
+    private MirrorOperator operator;
     private CopyAudit audit;
 
     /** @param processes starts a client process of the copy */
@@ -56,7 +57,9 @@ public final class MirrorLoad {
         this.acceptsGaps = mayRollBack || random.chance(0.4);
         this.isForced = random.chance(0.5);
         this.operator = new MirrorOperator(
-                new MirrorCommands(processes, source, settings(random, acceptsGaps)), random, context.coverage());
+                new MirrorCommands(processes, source, settings(random, acceptsGaps, REPLICATION_FACTOR)),
+                random,
+                context.coverage());
         this.moved = new MovedClients(source, context.coverage());
         this.queue = new CopyQueue(
                 LOCAL_WORKERS, random.pick(List.of(SourceTraffic.INPUT, SourceTraffic.TABLE)), context.coverage());
@@ -80,7 +83,7 @@ public final class MirrorLoad {
         return main.withTopic(SourceTraffic.TABLE, 1);
     }
 
-    private static MirrorSettings settings(Randomness random, boolean acceptsGaps) {
+    private static MirrorSettings settings(Randomness random, boolean acceptsGaps, int replicationFactor) {
         Selection mirrored = new Selection(List.of(Pattern.compile("mirrored-.*")), List.of());
         return new MirrorSettings(
                 mirrored,
@@ -90,7 +93,7 @@ public final class MirrorLoad {
                 new MirrorSettings.Writes(
                         /* bytesPerSecond= */ random.chance(0.2) ? 20_000 : 0,
                         random.pick(List.of(CompressionType.NONE, CompressionType.LZ4, CompressionType.ZSTD)),
-                        /* replicationFactor= */ 3,
+                        replicationFactor,
                         acceptsGaps ? Set.of(SourceTraffic.INPUT) : Set.of()),
                 new MirrorSettings.Tuning(
                         /* intervalMs= */ random.between(400, 1_500),
@@ -211,18 +214,19 @@ public final class MirrorLoad {
     }
 
     /** Checks a cluster that has restored a backup of the copy. Unless that was promoted, it must catch up. */
-    public CompletableFuture<?> checkRestored(Supplier<TaskProcess> restored) {
+    public CompletableFuture<?> checkRestored(Supplier<TaskProcess> restored, int brokers) {
         TaskProcess process = restored.get();
         audit = new CopyAudit(process, source, context.coverage(), context.rollbacks());
-        var again = new MirrorOperator(
-                new MirrorCommands(restored, source, settings(random, true)), random, context.coverage());
+        // The mirror creates the topics that the backup lacks.
+        MirrorSettings settings = settings(random, true, Math.min(REPLICATION_FACTOR, brokers));
+        operator = new MirrorOperator(new MirrorCommands(restored, source, settings), random, context.coverage());
         return process.start(() -> {
             audit.checkPrefix();
             if (!audit.hasLocalRecords()
                     && audit.client.mirrors(source.topics.keySet()).stream()
                             .allMatch(topic -> topic.getLink().getPromotedAtMs() == 0)) {
-                again.startMirror();
-                while (!again.promote(process, false)) {
+                operator.startMirror();
+                while (!operator.promote(process, false)) {
                     process.sleep(1_000);
                 }
                 audit.checkComplete(features.contains(Feature.SHORT_EXPIRY));
