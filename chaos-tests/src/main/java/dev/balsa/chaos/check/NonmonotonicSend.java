@@ -1,5 +1,6 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
@@ -44,7 +45,10 @@ final class NonmonotonicSend implements Checker {
     private void check(HistoryLine line, Producer producer, int before, int record) {
         Records records = historyIndex.records();
         findings.countCheck();
-        if (records.offset(record) <= records.offset(before)) {
+        if (records.offset(record) <= records.offset(before)
+                && !historyIndex
+                        .allowances()
+                        .allows(Allowance.COMMITTED_BY_REPEATED_EPOCH, mayHaveRepeatedEpoch(before, record))) {
             findings.add(
                     "process " + producer.process() + " sent value " + records.value(before) + " before "
                             + records.value(record) + ", and they are at " + records.offset(before) + " and "
@@ -54,6 +58,14 @@ final class NonmonotonicSend implements Checker {
                     line.number(),
                     records.offsetLine(record));
         }
+    }
+
+    /** Only the epoch orders two transactions, so a late request is accepted once its lost epoch is assigned again. */
+    private boolean mayHaveRepeatedEpoch(int before, int record) {
+        Transaction earlier = historyIndex.records().transaction(before);
+        return earlier != null
+                && !earlier.equals(historyIndex.records().transaction(record))
+                && historyIndex.rollbacks().isDiverged(earlier.beginLine());
     }
 
     /** Returns the first record with a known offset, scanning the send in the given direction. */

@@ -178,7 +178,10 @@ public enum Allowance implements Counter {
             "every peer that knows its newer state is unreachable",
             "An older copy of a directory looks like one that was only stopped, until a witness returns."),
 
-    /** A transaction that begins during a rollback without a witness is committed by a later one of its id. */
+    /**
+     * The records of a transaction that begins during a rollback without a witness become part of a later one of its
+     * id, which may commit them. If their request is delayed, they also follow records that were sent after them.
+     */
     COMMITTED_BY_REPEATED_EPOCH(
             Kind.DISASTER,
             "its transaction can commit the records of an unfinished one from that interval",
