@@ -127,7 +127,8 @@ public final class LabCluster implements AutoCloseable {
             int id, Path home, BrokerDisk disk, @Nullable FaultyLibc libc, BrokerHost.ExitListener exits)
             throws IOException {
         if (libc == null) {
-            return new BrokerHost(id, home, disk, null, null, settings, network.launcher(id), Map.of(), exits, System::nanoTime);
+            return new BrokerHost(
+                    id, home, disk, null, null, settings, network.launcher(id), Map.of(), exits, System::nanoTime);
         }
         FaultPage faults = FaultPage.create(home.resolve("faults"));
         ControlGroup limits = ControlGroup.create("balsa" + settings.network() + "-" + id);
@@ -140,7 +141,8 @@ public final class LabCluster implements AutoCloseable {
                 settings,
                 network.launcher(id),
                 libc.environment(faults, disk.data()),
-                exits, System::nanoTime);
+                exits,
+                System::nanoTime);
     }
 
     /** Makes the object store disappear, as if it were unmounted, until every outage has ended. */

@@ -54,10 +54,8 @@ final class RedundancyOracle {
         Map<String, List<RaftStatus>> all = replicas();
         commitIndexes.forEach((partition, commitIndex) -> {
             List<RaftStatus> replicas = all.getOrDefault(partition, List.of());
-            Configuration newest = replicas.stream()
-                    .max(BY_LOG)
-                    .map(RaftStatus::configuration)
-                    .orElse(Configuration.EMPTY);
+            Configuration newest =
+                    replicas.stream().max(BY_LOG).map(RaftStatus::configuration).orElse(Configuration.EMPTY);
             List<ReplicaId> voters = newest.voters();
             List<ReplicaId> usable = replicas.stream()
                     .filter(replica -> replica.role() != Role.HALTED && replica.durableIndex() >= commitIndex)

@@ -31,8 +31,9 @@ class LateResponsesTest {
     /** A round trip takes a second. */
     private static final Duration ONE_ROUND = Duration.ofMillis(1_500);
 
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 3).option("offsets.topic.num.partitions", "1").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 3)
+            .option("offsets.topic.num.partitions", "1")
+            .startAll();
     private final TextCalls calls = TextCalls.of(cluster);
     private int elections;
 

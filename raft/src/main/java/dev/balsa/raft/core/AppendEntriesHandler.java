@@ -71,7 +71,8 @@ final class AppendEntriesHandler {
         List<Entry> entries = request.entries();
         if (covered > entries.size()) {
             // Terms never decrease along a log, so the base can contradict an earlier entry.
-            int lastTerm = entries.isEmpty() ? request.prevTerm() : entries.getLast().term();
+            int lastTerm =
+                    entries.isEmpty() ? request.prevTerm() : entries.getLast().term();
             if (lastTerm > log.base().term()) {
                 throw Check.divergence(
                         "the leader's entry {} has term {}, but the committed entry {} has term {}",

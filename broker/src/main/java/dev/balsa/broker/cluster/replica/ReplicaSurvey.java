@@ -105,10 +105,7 @@ public record ReplicaSurvey(int brokerId, PeerCalls peers) {
 
     /** Of several replicas that yield the leadership, each counts only on those after it, so they never all halt. */
     static boolean canSpare(RaftStatus status, DiskState disk, List<PeerStatus> peers, int brokerId) {
-        if (status.role() != Role.LEADER
-                || !status.committedInTerm()
-                || !status.isVoter()
-                || disk.shouldNotLead()) {
+        if (status.role() != Role.LEADER || !status.committedInTerm() || !status.isVoter() || disk.shouldNotLead()) {
             return false;
         }
         long followers = peers.stream()

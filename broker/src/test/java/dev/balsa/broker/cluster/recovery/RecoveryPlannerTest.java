@@ -82,7 +82,8 @@ class RecoveryPlannerTest {
         return new RecoveryPlanner(
                         MetadataImage.EMPTY,
                         Arrays.stream(replicas)
-                                .map(replica -> new BrokerInspection(replica.id(), 0, List.of(), List.of(replica), List.of()))
+                                .map(replica ->
+                                        new BrokerInspection(replica.id(), 0, List.of(), List.of(replica), List.of()))
                                 .toList())
                 .lostGroups();
     }
@@ -239,7 +240,8 @@ class RecoveryPlannerTest {
         for (BrokerInspection other : List.of(hosting(1, 0, voters), withoutReplica(1))) {
             LostGroup lost = plan(image, other, stopped).getFirst();
             assertEquals(List.of(2, 3), lost.lostVoters());
-            assertFalse(assertInstanceOf(RecoveryStep.Blocked.class, lost.step()).blocksAll());
+            assertFalse(
+                    assertInstanceOf(RecoveryStep.Blocked.class, lost.step()).blocksAll());
         }
     }
 

@@ -118,7 +118,8 @@ class ReplicaSurveyTest {
                 CampaignReason.UNKNOWN);
     }
 
-    private static PeerStatus peer(ReplicaId id, MemberType type, boolean isCaughtUp, boolean mayLead, boolean isUsable) {
+    private static PeerStatus peer(
+            ReplicaId id, MemberType type, boolean isCaughtUp, boolean mayLead, boolean isUsable) {
         return new PeerStatus(id, type, 8, 0, isCaughtUp, false, true, mayLead, isUsable);
     }
 
