@@ -35,6 +35,9 @@ import java.util.stream.Stream;
 final class ScrubCheck {
     private static final long PAUSE_MS = 200;
 
+    /** A health check takes up to ten seconds during elections, which the creation of topics keeps causing. */
+    private static final long REQUEST_TIMEOUT_MS = 11_000;
+
     /** A verification cannot find the objects that one of these lists. */
     private static final Pattern LISTS = Pattern.compile(".*\\.(manifest|contents|partition)");
 
@@ -62,7 +65,12 @@ final class ScrubCheck {
         this.bucket = bucket;
         this.random = random;
         this.process = cluster.context().newProcess();
-        this.operator = new ScriptedClient(process, cluster.main());
+        this.operator = new ScriptedClient(process, cluster.main()) {
+            @Override
+            protected long timeoutMs() {
+                return REQUEST_TIMEOUT_MS;
+            }
+        };
     }
 
     void run(Runnable done) {
