@@ -84,7 +84,7 @@ final class GroupLoop {
     private final Map<Integer, Long> replicaLag = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
-    private final Outbox outbox = new Outbox();
+    private final Outbox outbox;
     private final Queue<GroupScan> scans = new ArrayDeque<>();
     private List<HostedGroup> dirty = new ArrayList<>();
     private List<HostedGroup> flushing = new ArrayList<>();
@@ -101,6 +101,7 @@ final class GroupLoop {
         this.liveness = new PeerLiveness(endpoint, settings.maxPermits(), this::post);
         this.settings = settings;
         this.dependencies = dependencies;
+        this.outbox = new Outbox(dependencies.clock());
         this.wakeUp = wakeUp;
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
@@ -247,6 +248,7 @@ final class GroupLoop {
      * @return whether more work is ready
      */
     boolean iterate(long nowNanos) {
+        outbox.onIteration();
         // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
         // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
@@ -398,7 +400,7 @@ final class GroupLoop {
         }
         if (ticks.pollLag(nowNanos)) {
             liveness.repeatPings();
-            sendMessages();
+            outbox.send(dependencies.transport());
         }
     }
 
@@ -443,7 +445,7 @@ final class GroupLoop {
 
     /**
      * Submits writes, then sends messages, then notifies listeners, so that listeners see only effects already passed
-     * to storage and transport, except for entries that {@link #sendMessages} defers.
+     * to storage and transport, except for entries that the {@link Outbox} defers.
      */
     private void flush() {
         for (int round = 0; round < MAX_ROUNDS && !dirty.isEmpty(); round++) {
@@ -451,26 +453,11 @@ final class GroupLoop {
             dirty = flushing;
             flushing = batch;
             batch.forEach(HostedGroup::executeEffects);
-            sendMessages();
+            outbox.send(dependencies.transport());
             batch.forEach(HostedGroup::notifyListener);
             batch.clear();
         }
-        sendMessages();
-    }
-
-    /**
-     * A loop that is short of CPU time may need longer than an election timeout to send one iteration's entries. If the
-     * first part is slow, the others wait for later iterations, so that pings and their responses go out in between.
-     */
-    private void sendMessages() {
-        if (outbox.hasSeveralParts()) {
-            long startNanos = dependencies.clock().nanos();
-            outbox.sendPart(dependencies.transport());
-            if (dependencies.clock().nanos() - startNanos > MAX_ITERATION_NANOS) {
-                return;
-            }
-        }
-        outbox.flush(dependencies.transport());
+        outbox.send(dependencies.transport());
     }
 
     private void deliver(GroupMessage message) {
