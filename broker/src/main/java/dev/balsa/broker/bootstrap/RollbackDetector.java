@@ -411,7 +411,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                 mayAdmit &= checkWitness(known, peer.getNodeId(), request);
             }
         }
-        checkAbandoned(peer);
+        checkAbandoned(peer, /* hasKeptItsData= */ mayAdmit && peer.getRunning() && !peer.getBrief());
         if (!abandoned.isEmpty()) {
             revokeIf(other -> other.getNodeId() == peer.getNodeId());
         } else if (current
@@ -454,10 +454,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (relation instanceof LineageRelation.Continues) {
             store.remember(lineage);
         } else if (relation instanceof LineageRelation.Forked fork && fork.later()) {
-            List<Integer> controllers = host.image()
-                    .membership()
-                    .controllersOr(List.copyOf(self.getVotersMap().keySet()));
-            return onRollbackOf(lineage, fork).affects(peer.getIncarnation(), Set.copyOf(controllers));
+            return onRollbackOf(lineage, fork).affects(peer.getIncarnation(), controllers());
         }
         return false;
     }
@@ -482,22 +479,41 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
-        Divergence divergence =
-                Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+        Divergence divergence = divergence(restored, fork);
         if (divergence.branchPrevails(targets().size() + 1)) {
             evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
         }
         return divergence;
     }
 
-    /** The witness's word is not enough: its lineage of the restored directory has to prove the rollback. */
-    private void checkAbandoned(NodeState witness) {
+    private Divergence divergence(DirectoryLineage restored, LineageRelation.Forked fork) {
+        return Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+    }
+
+    private Set<Integer> controllers() {
+        return Set.copyOf(host.image()
+                .membership()
+                .controllersOr(List.copyOf(self.getVotersMap().keySet())));
+    }
+
+    /**
+     * The witness's word is not enough: its lineage of the restored directory has to prove the rollback. Nor is its
+     * silence, since it knows only the current voters of a Raft group, and the branch may have used earlier ones.
+     *
+     * @param hasKeptItsData whether the peer runs although it has seen the partners of every branch that this node
+     *     follows
+     */
+    private void checkAbandoned(NodeState witness, boolean hasKeptItsData) {
+        // Afterwards, this node's voters are no longer those of the branch.
+        boolean isFirstContact = hasKeptItsData && !admitted.containsKey(witness.getNodeId());
         for (DirectoryLineage original : witness.getKnownList()) {
             DirectoryLineage followed = store.peer(original.getIncarnation());
-            if (witness.getAbandonedBranchesList().contains(original.getIncarnation())
+            boolean isAbandoned = witness.getAbandonedBranchesList().contains(original.getIncarnation());
+            if ((isAbandoned || isFirstContact)
                     && followed != null
                     && LineageRelation.of(original, followed) instanceof LineageRelation.Forked fork
-                    && fork.later()) {
+                    && fork.later()
+                    && (isAbandoned || divergence(followed, fork).affects(self.getIncarnation(), controllers()))) {
                 evictAsDiverged(followed, "with node " + self.getNodeId() + " while most nodes were unreachable");
             }
         }

@@ -51,6 +51,28 @@ class DivergenceTest {
     }
 
     @Test
+    void partnerIsQuarantinedAlthoughTheWitnessesHaveMovedItsReplica() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        for (int witness = 3; witness <= 5; witness++) {
+            nodes[witness].groups = List.of(CONTROLLERS, List.of(1, 3, 5));
+        }
+        nodes[2].probe(nodes[3]);
+        nodes[2].probe(nodes[3]);
+        assertFalse(nodes[2].admits(nodes[3]));
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void partnerKeepsItsDataWhenItLaterJoinsAGroupOfTheRestoredNode() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4)), 2);
+        connectAll();
+        nodes[2].groups = List.of(CONTROLLERS, List.of(1, 2, 4));
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK), evictions());
+    }
+
+    @Test
     void partnerDoesNotTakeTheWordOfAWitnessWithoutProof() throws IOException {
         form(List.of(CONTROLLERS, List.of(1, 2, 3)));
         NodeState request = nodes[2].detector.request(3);

@@ -49,12 +49,16 @@ final class TestNode implements RollbackDetector.Host {
     final RollbackDetector detector;
     long journalPosition;
 
+    /** The voters of each Raft group as this process knows them. */
+    List<List<Integer>> groups;
+
     private TestNode(Cluster cluster, ReplicaId id, String host, LineageState stored, long recoveredPosition)
             throws IOException {
         this.cluster = cluster;
         this.id = id;
         this.host = host;
         this.journalPosition = recoveredPosition;
+        this.groups = cluster.groups;
         cluster.groups.stream()
                 .flatMap(List::stream)
                 .forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
@@ -126,7 +130,7 @@ final class TestNode implements RollbackDetector.Host {
 
     @Override
     public Collection<List<ReplicaId>> voterSets() {
-        return cluster.groups.stream()
+        return groups.stream()
                 .map(voters -> voters.stream().map(node -> directory(node, 0)).toList())
                 .toList();
     }
