@@ -10,6 +10,9 @@ import java.util.function.Predicate;
 
 /** Runs a range of seeds of either simulator in parallel. Results do not depend on the number of threads. */
 public final class Seeds {
+    /** Per thread. Some seeds take ten times as long as others, and results are reported in order. */
+    private static final int SEEDS_AHEAD = 16;
+
     private Seeds() {}
 
     /**
@@ -26,7 +29,7 @@ public final class Seeds {
         try {
             boolean shouldContinue = true;
             while (shouldContinue && (started < count || !inFlight.isEmpty())) {
-                while (started < count && inFlight.size() < 2 * threads) {
+                while (started < count && inFlight.size() < SEEDS_AHEAD * threads) {
                     long seed = from + started++;
                     inFlight.add(workers.submit(() -> simulate.apply(seed)));
                 }
