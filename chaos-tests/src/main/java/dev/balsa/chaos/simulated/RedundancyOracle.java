@@ -28,6 +28,7 @@ final class RedundancyOracle {
     private final List<SimulatedMachine> machines;
     private final int disruptions;
     private final Map<String, Long> commitIndexes = new TreeMap<>();
+    private final Map<String, Integer> voterCounts = new TreeMap<>();
 
     /** The groups that are meant to have one or two voters. Health promises only that these are in sync. */
     private final Set<String> withoutRedundancy = new HashSet<>();
@@ -36,10 +37,12 @@ final class RedundancyOracle {
     RedundancyOracle(List<SimulatedMachine> machines) {
         this.machines = machines;
         this.disruptions = disruptions();
-        replicas()
-                .forEach((partition, replicas) -> replicas.stream()
-                        .filter(replica -> replica.commitIndex() > 0)
-                        .forEach(replica -> commitIndexes.merge(partition, replica.commitIndex(), Math::max)));
+        replicas().forEach((partition, replicas) -> {
+            voterCounts.put(partition, newest(replicas).voters().size());
+            replicas.stream()
+                    .filter(replica -> replica.commitIndex() > 0)
+                    .forEach(replica -> commitIndexes.merge(partition, replica.commitIndex(), Math::max));
+        });
     }
 
     /**
@@ -54,21 +57,26 @@ final class RedundancyOracle {
         Map<String, List<RaftStatus>> all = replicas();
         commitIndexes.forEach((partition, commitIndex) -> {
             List<RaftStatus> replicas = all.getOrDefault(partition, List.of());
-            Configuration newest =
-                    replicas.stream().max(BY_LOG).map(RaftStatus::configuration).orElse(Configuration.EMPTY);
+            Configuration newest = newest(replicas);
             List<ReplicaId> voters = newest.voters();
             List<ReplicaId> usable = replicas.stream()
                     .filter(replica -> replica.role() != Role.HALTED && replica.durableIndex() >= commitIndex)
                     .filter(replica -> newest.isVoter(replica.self(), replica.logId()))
                     .map(RaftStatus::self)
                     .toList();
-            int lost = withoutRedundancy.contains(partition) ? 0 : 1;
+            // An operator may have lowered the replication factor and raised it again since the check was sent.
+            boolean hasShrunk = voters.size() < Math.min(ClusterShape.REDUNDANCY, voterCounts.getOrDefault(partition, 0));
+            int lost = hasShrunk || withoutRedundancy.contains(partition) ? 0 : 1;
             if (usable.size() - lost <= voters.size() / 2) {
                 atRisk.add(partition + " has the voters " + voters + ", of which only " + usable
                         + " are running and have index " + commitIndex);
             }
         });
         return atRisk;
+    }
+
+    private static Configuration newest(List<RaftStatus> replicas) {
+        return replicas.stream().max(BY_LOG).map(RaftStatus::configuration).orElse(Configuration.EMPTY);
     }
 
     /** Returns the lower of the numbers before and after a move. */

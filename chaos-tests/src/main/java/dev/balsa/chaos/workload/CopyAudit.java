@@ -195,10 +195,16 @@ public final class CopyAudit {
                 .filter(commit -> commit.group().equals(group)
                         && commit.partition().equals(partition)
                         && (commit.offset() == position.offset()
-                                || (mayBeRaised && commit.offset() < position.offset())))
+                                || (mayBeRaised && commit.offset() < position.offset())
+                                || (!isShare && mayBeLowered(commit, position))))
                 .min(Comparator.comparingLong(ModelCluster.Commit::atMs))
                 .orElseThrow(() ->
                         Invariant.MIRROR_OFFSETS.violation(group + " never had " + position + " on " + partition)));
+    }
+
+    /** A forced recovery lowers an offset to the recovered end of its partition, and keeps its metadata. */
+    private boolean mayBeLowered(ModelCluster.Commit commit, Source.Position position) {
+        return position.offset() < commit.offset() && rollbacks.overlaps(commit.atMs(), nowMs());
     }
 
     Map<TopicPartition, Source.Position> positions(String group) {
