@@ -38,8 +38,11 @@ public final class SessionReader extends RawClient {
     /** A new session would hide a stalled one, so most sessions last longer than the checker's limit. */
     private static final long MAX_EVICTION_INTERVAL_MS = 30_000;
 
-    /** A read of a corrupt object responds with nothing while it downloads, and then with another error. */
-    private static final long STORE_RETRY_MS = 1_000;
+    /**
+     * A read from a failing object store responds with nothing while it downloads, and then with another error. The
+     * checker would add up those waits, so this is as long as the stall that it reports.
+     */
+    private static final long STORE_RETRY_MS = 5_000;
 
     private static final class Session {
         private final int broker;
