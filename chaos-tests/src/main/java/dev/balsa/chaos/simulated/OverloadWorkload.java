@@ -22,7 +22,13 @@ import java.util.stream.Stream;
 final class OverloadWorkload implements Workload {
     private static final int PARTITIONS = 24;
     private static final int RECORD_BYTES = 100;
+
+    /**
+     * For each event loop. One message of a flood can then take a quarter of an election timeout. With less, peers
+     * cannot tell a busy loop from a stuck one, whose leaders they have to replace.
+     */
     private static final int CHECK_CPU_PERCENT = 1;
+
     private static final int CHECK_FLOODS = 3;
     private static final int CHECK_RECORDS_PER_SECOND = 500;
     private static final long CHECK_MS = 10_000;
@@ -69,13 +75,13 @@ final class OverloadWorkload implements Workload {
         Coverage coverage = cluster.world().coverage();
         long writtenBefore = coverage.get(Coverage.Event.FLOOD_RECORDS_WRITTEN);
 
-        cluster.machines().forEach(machine -> machine.addCpuLimit(CHECK_CPU_PERCENT));
+        cluster.machines().forEach(machine -> machine.addCpuLimit(CHECK_CPU_PERCENT * machine.eventLoops()));
         List<Runnable> floods = Stream.generate(() -> flood(cluster.context(), CHECK_RECORDS_PER_SECOND))
                 .limit(CHECK_FLOODS)
                 .toList();
         watchLeaders(terms, CHECK_MS);
         floods.forEach(Runnable::run);
-        cluster.machines().forEach(machine -> machine.removeCpuLimit(CHECK_CPU_PERCENT));
+        cluster.machines().forEach(machine -> machine.removeCpuLimit(CHECK_CPU_PERCENT * machine.eventLoops()));
         watchLeaders(terms, RECOVERY_MS);
 
         if (coverage.get(Coverage.Event.FLOOD_RECORDS_WRITTEN) == writtenBefore) {

@@ -96,7 +96,7 @@ final class RestoredCluster {
         });
 
         machines.forEach(machine -> machine.store().hide(originalKeys::contains));
-        if (machines.size() >= 3 && random.chance(0.4)) {
+        if (machines.size() >= 3 && random.chance(0.4) && isRedundant()) {
             replaceDisk(operator);
         }
         if (random.chance(0.5)) {
@@ -155,6 +155,12 @@ final class RestoredCluster {
         waiter.advance(random.between(30, 1_500));
         victims.forEach(SimulatedMachine::powerOn);
         victims.forEach(SimulatedMachine::start);
+    }
+
+    /** The backup may be from a time at which a topic had a lower replication factor. */
+    private boolean isRedundant() {
+        return SimulatedMachine.newestImage(machines).partitions().values().stream()
+                .allMatch(assignment -> assignment.partition().brokers().size() >= ClusterShape.REDUNDANCY);
     }
 
     /** The new replicas get the restored state from their leaders. */

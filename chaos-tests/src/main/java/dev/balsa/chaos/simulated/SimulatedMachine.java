@@ -276,6 +276,10 @@ final class SimulatedMachine {
         extraOptions.putAll(options);
     }
 
+    int eventLoops() {
+        return Integer.parseInt(extraOptions.getOrDefault("raft.loops", "1"));
+    }
+
     /** Replaces {@code offsets.retention.minutes} for the following starts of this machine alone. */
     void setOffsetRetention(Duration retention) {
         offsetRetention = retention;
