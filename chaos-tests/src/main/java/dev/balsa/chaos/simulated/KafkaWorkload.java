@@ -18,7 +18,9 @@ final class KafkaWorkload implements Workload {
         this.load = new WireLoad(
                 cluster.main(),
                 cluster.context().brokers().stream().map(Hosts::kafkaListener).toList(),
-                /* hasStoreFaults= */ cluster.has(Feature.STORE_FAULTS) || cluster.has(Feature.OBJECT_CORRUPTION) || cluster.has(Feature.OBJECT_LOSS),
+                /* hasStoreFaults= */ cluster.has(Feature.STORE_FAULTS)
+                        || cluster.has(Feature.OBJECT_CORRUPTION)
+                        || cluster.has(Feature.OBJECT_LOSS),
                 () -> cluster.clocks().boundMs());
         cluster.machines().forEach(SimulatedMachine::enableKafkaListener);
         cluster.addOptions(WireLoad.BROKER_OPTIONS);

@@ -65,7 +65,8 @@ final class RedundancyOracle {
                     .map(RaftStatus::self)
                     .toList();
             // An operator may have lowered the replication factor and raised it again since the check was sent.
-            boolean hasShrunk = voters.size() < Math.min(ClusterShape.REDUNDANCY, voterCounts.getOrDefault(partition, 0));
+            boolean hasShrunk =
+                    voters.size() < Math.min(ClusterShape.REDUNDANCY, voterCounts.getOrDefault(partition, 0));
             int lost = hasShrunk || withoutRedundancy.contains(partition) ? 0 : 1;
             if (usable.size() - lost <= voters.size() / 2) {
                 atRisk.add(partition + " has the voters " + voters + ", of which only " + usable
