@@ -38,6 +38,9 @@ final class ScrubCheck {
     /** A health check takes up to ten seconds during elections, which the creation of topics keeps causing. */
     private static final long REQUEST_TIMEOUT_MS = 11_000;
 
+    /** A scrub commits each corrupt object as a suspect before it reads the next, and so reads about ten a second. */
+    private static final long OBJECTS_PER_TIME_LIMIT = 300;
+
     /** A verification cannot find the objects that one of these lists. */
     private static final Pattern LISTS = Pattern.compile(".*\\.(manifest|contents|partition)");
 
@@ -59,6 +62,7 @@ final class ScrubCheck {
 
     private String obstacle = "";
     private boolean isStepDone;
+    private long mostCheckedObjects;
 
     ScrubCheck(SimulatedCluster cluster, Bucket bucket, Randomness random) {
         this.cluster = cluster;
@@ -88,8 +92,24 @@ final class ScrubCheck {
     private void step(Invariant invariant, Runnable start, Runnable then) {
         isStepDone = false;
         start.run();
+        awaitStep(invariant, then);
+    }
+
+    /** The time limit starts again whenever the scrub has read many more objects. */
+    private void awaitStep(Invariant invariant, Runnable then) {
+        long goal = mostCheckedObjects + OBJECTS_PER_TIME_LIMIT;
         cluster.waiter()
-                .when(invariant, () -> isStepDone, () -> obstacle.isEmpty() ? operator.obstacle() : obstacle, then);
+                .when(
+                        invariant,
+                        () -> isStepDone || mostCheckedObjects >= goal,
+                        () -> obstacle.isEmpty() ? operator.obstacle() : obstacle,
+                        () -> {
+                            if (isStepDone) {
+                                then.run();
+                            } else {
+                                awaitStep(invariant, then);
+                            }
+                        });
     }
 
     private void endStep() {
@@ -180,13 +200,16 @@ final class ScrubCheck {
     }
 
     private void awaitScrub(long number) {
-        operator.ask(BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), _ -> {
-            BackupState state = state();
-            if (state.scrub().getCompleted() >= number) {
-                checkFindings(state);
-                endStep();
-            }
-        });
+        operator.ask(
+                BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
+                    mostCheckedObjects =
+                            Math.max(mostCheckedObjects, status.getScrub().getCheckedObjects());
+                    BackupState state = state();
+                    if (state.scrub().getCompleted() >= number) {
+                        checkFindings(state);
+                        endStep();
+                    }
+                });
     }
 
     private void checkFindings(BackupState state) {

@@ -209,7 +209,7 @@ final class ReadRound {
         }
     }
 
-    /** Adds the results to the response up to the first one that had wrong limits or no lease. The rest is read again. */
+    /** Adds results to the response, up to the first that had wrong limits or no lease. The rest is read again. */
     private void accept(List<Attempt> attempts) {
         boolean isValid = true;
         for (Attempt attempt : attempts) {
