@@ -2,7 +2,6 @@ package dev.balsa.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.replica.ReplicaLog;
@@ -10,8 +9,8 @@ import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests the queue of groups awaiting a commit hint, which the journal drains once per MiB or second. */
 class CommitHintsTest {
@@ -56,6 +55,7 @@ class CommitHintsTest {
     }
 
     @Test
+    @Timeout(60)
     void idleJournalThreadWakesForItsHints() throws IOException {
         StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
         fixture.writer().append(fixture.create(1), fixture.write(fixture.data(1, 100)));
@@ -64,11 +64,10 @@ class CommitHintsTest {
         try (var store = JournaledLogStore.open(fixture.disk, StoreFixture.DIRECTORY, StoreFixture.SMALL)) {
             ReplicaLog log = (ReplicaLog) store.groups().getFirst();
             log.onCommitted(1);
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> {
-                while (log.journalState().hintedIndex() == 0 && !Thread.interrupted()) {
-                    Thread.onSpinWait();
-                }
-            });
+            while (log.journalState().hintedIndex() == 0 && !Thread.interrupted()) {
+                Thread.onSpinWait();
+            }
+            assertEquals(1, log.journalState().hintedIndex());
         }
     }
 

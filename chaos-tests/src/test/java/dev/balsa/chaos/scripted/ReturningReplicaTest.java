@@ -20,7 +20,7 @@ class ReturningReplicaTest {
             cluster.eventually(() -> cluster.via(2).produce("t", 0, "record"));
         }
         // In most rounds a periodic flush comes first, or the crash loses little.
-        for (int round = 0; round < 10; round++) {
+        for (int round = 0; round < 30; round++) {
             moveAwayAndBack();
             cluster.heal();
         }
@@ -33,8 +33,12 @@ class ReturningReplicaTest {
         cluster.awaitHealthy();
         cluster.eventually(() -> cluster.via(2).reassign("t", 0, List.of(2, 3)));
         cluster.await("the replica is deleted", () -> !cluster.broker(1).hasFile("topics/t-0"));
-        cluster.eventually(() -> cluster.via(2).reassign("t", 0, List.of(2, 3, 1)));
-        while (!cluster.broker(1).hasFile("topics/t-0") && cluster.elapsed().toMinutes() < 10) {
+        // Broker 1 must crash before it has copied the log, which would give it a state again.
+        cluster.delay(2, 1, Duration.ofMillis(5));
+        cluster.delay(3, 1, Duration.ofMillis(5));
+        cluster.eventually(() -> cluster.via(2).startReassignment("t", 0, List.of(2, 3, 1)));
+        while (cluster.broker(1).findReplica("t-0").isEmpty()
+                && cluster.elapsed().toMinutes() < 10) {
             cluster.advance(Duration.ofMillis(1));
         }
         cluster.isolate(1);

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One machine of a {@link ScriptedCluster}: its process, disk and clock. An unexpected exit fails the test. */
@@ -199,11 +200,15 @@ public final class ScriptedBroker {
 
     /** Returns the replica of a partition such as {@code orders-0}, for inspection only. Fails if it is not running. */
     public RaftGroup replica(String partition) {
+        return findReplica(partition)
+                .orElseThrow(() -> new AssertionError("Broker " + id() + " runs no replica of " + partition));
+    }
+
+    public Optional<RaftGroup> findReplica(String partition) {
         return machine.runningReplicas().stream()
                 .filter(replica -> partition.equals(replica.log().descriptor().topic() + "-"
                         + replica.log().descriptor().partition()))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError("Broker " + id() + " runs no replica of " + partition));
+                .findFirst();
     }
 
     // ---- the disk ----
