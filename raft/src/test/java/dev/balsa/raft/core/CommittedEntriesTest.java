@@ -74,6 +74,12 @@ class CommittedEntriesTest {
         assertEquals(diverges, core.hasDiverged());
     }
 
+    @Test
+    void divergenceBeforeTheLogStartNamesBothEntries() {
+        receive(new RaftMessage.AppendEntries(4, 1, 0, 0, 2, List.of(Replicas.entry(1, 1), Replicas.entry(2, 3))));
+        assertEquals("the leader's entry 2 has term 3, but the committed entry 3 has term 2", out.haltReason());
+    }
+
     @ParameterizedTest
     @CsvSource({"2, 1, false", "2, 2, false", "2, 3, true", "3, 1, true", "3, 2, false"})
     void snapshotUpToTheLogStartIsComparedWithIt(long index, int term, boolean diverges) {
