@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code verify} and {@code promote} on a topic that another command promotes, and that clients then use. */
+/** Tests the commands of the mirror on a topic that another command promotes, and that clients then use. */
 class ConcurrentPromotionTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
@@ -34,6 +34,27 @@ class ConcurrentPromotionTest {
     @Test
     void promotionSucceedsWhereverItIsOvertaken() {
         overtakeAtEachRequest(mirror -> mirror.promote(true));
+    }
+
+    @Test
+    void startingMirrorContinuesWithOtherTopicsWhereverItIsOvertaken() {
+        for (int request = 1; request <= 4; request++) {
+            try (var steps = unmirrored(Map.of())) {
+                Command overtaken = steps.run();
+                assertTrue(pauseAt(request, 20_000, steps, overtaken));
+                steps.runUntilEqual().process().kill();
+                steps.forcePromotion();
+
+                steps.source().createTopic("later", 1, Map.of());
+                steps.cluster()
+                        .await(
+                                "the mirror copies the new topic or exits",
+                                () -> steps.cluster().broker(1).image().topic("later") != null
+                                        || overtaken.result().isDone());
+
+                assertFalse(overtaken.result().isDone(), () -> steps.problems(overtaken));
+            }
+        }
     }
 
     @Test
@@ -160,7 +181,7 @@ class ConcurrentPromotionTest {
             try (var steps = mirrored(Map.of())) {
                 setUp.accept(steps);
                 Command started = steps.start(command);
-                if (!pauseAt(request, steps, started)) {
+                if (!pauseAt(request, 1_000, steps, started)) {
                     assertTrue(request > 5, "the command ended before request " + request);
                     return;
                 }
@@ -171,11 +192,11 @@ class ConcurrentPromotionTest {
     }
 
     /** Returns false if the command sends fewer requests. */
-    private static boolean pauseAt(int request, MirrorSteps steps, Command command) {
+    private static boolean pauseAt(int request, long pauseMs, MirrorSteps steps, Command command) {
         var requests = new AtomicInteger();
         command.process().loseResponses(_ -> {
             if (requests.incrementAndGet() == request) {
-                command.process().pause(1_000);
+                command.process().pause(pauseMs);
             }
             return -1;
         });
@@ -197,6 +218,12 @@ class ConcurrentPromotionTest {
 
     /** Copies the offsets 0, 1 and 3 and a group's position, and stops the mirror. */
     private static MirrorSteps mirrored(Map<String, String> options) {
+        MirrorSteps steps = unmirrored(options);
+        steps.runUntilEqual().process().kill();
+        return steps;
+    }
+
+    private static MirrorSteps unmirrored(Map<String, String> options) {
         var cluster = new ScriptedCluster(3, 3)
                 .option("offsets.topic.num.partitions", "1")
                 .startAll();
@@ -208,8 +235,6 @@ class ConcurrentPromotionTest {
         log.skip(1);
         log.append(record("c", "c"));
         source.commit("readers", ORDERS, 2, Map.of());
-        var steps = new MirrorSteps(cluster, source);
-        steps.runUntilEqual().process().kill();
-        return steps;
+        return new MirrorSteps(cluster, source);
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.mirror;
 
 import dev.balsa.proto.v1.MirrorState;
+import dev.balsa.proto.v1.Reason;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -62,7 +63,7 @@ final class MirrorRun {
                     "the source's address now leads to another cluster, " + topics.clusterId() + "; correct --source"));
         }
         if (clusterId == null) {
-            var errors = topics.update(topics.unmirrored(), true).errors();
+            var errors = update(topics.unmirrored(), true).errors();
             errors.values().removeIf(error -> error.kind() == MirrorException.Kind.UNAVAILABLE);
             if (!errors.isEmpty()) {
                 return rejected(Texts.errors("topic ", errors));
@@ -70,7 +71,7 @@ final class MirrorRun {
             clusterId = topics.clusterId();
             startTasks(clusterId);
         }
-        var updates = topics.update(
+        var updates = update(
                 Stream.concat(topics.unmirrored().stream(), topics.mirrored().stream())
                         .toList(),
                 false);
@@ -92,6 +93,13 @@ final class MirrorRun {
                 && partitions.stream()
                         .allMatch(each -> each.report(context.nowMs()).getState() == MirrorState.MIRROR_STATE_STOPPED);
         return areAllStopped ? rejected(reporter.causes(MirrorState.MIRROR_STATE_STOPPED)) : null;
+    }
+
+    /** A topic that was promoted since its discovery is no error. The next discovery leaves it out. */
+    private Lookup<String, TopicSync.Update> update(List<String> names, boolean validateOnly) {
+        var updates = topics.update(names, validateOnly);
+        updates.errors().values().removeIf(error -> error.reason() == Reason.REASON_NOT_A_MIRROR);
+        return updates;
     }
 
     private static MirrorException rejected(List<String> causes) {
