@@ -38,12 +38,6 @@ public final class SessionReader extends RawClient {
     /** A new session would hide a stalled one, so most sessions last longer than the checker's limit. */
     private static final long MAX_EVICTION_INTERVAL_MS = 30_000;
 
-    /**
-     * A read from a failing object store responds with nothing while it downloads, and then with another error. The
-     * checker would add up those waits, so this is as long as the stall that it reports.
-     */
-    private static final long STORE_RETRY_MS = 5_000;
-
     private static final class Session {
         private final int broker;
         private int id;
@@ -64,9 +58,7 @@ public final class SessionReader extends RawClient {
     private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
     private final Map<TopicPartition, Integer> sources = new LinkedHashMap<>();
     private final Map<TopicPartition, Long> highWatermarks = new HashMap<>();
-
-    /** The history has no errors of single partitions, so it omits the empty responses between them too. */
-    private final Map<TopicPartition, Long> failingUntilMs = new HashMap<>();
+    private final FailingReads failingReads = new FailingReads();
 
     private long evictionMs;
     private int iteration;
@@ -195,7 +187,7 @@ public final class SessionReader extends RawClient {
             if (fetched.hasError()) {
                 FailedCall failure = FailedCall.of(fetched.getError());
                 if (failure.is(ErrorReason.OBJECT_CORRUPT) || failure.is(ErrorReason.OBJECT_STORE_UNAVAILABLE)) {
-                    failingUntilMs.put(partition, process.nowMs() + STORE_RETRY_MS);
+                    failingReads.onStoreError(partition, process.nowMs());
                 }
                 int leaderId = fetched.getError().getLeader().getLeaderId();
                 boolean followsHint = leaderId > 0 && random.chance(readsFollowers && rack.isEmpty() ? 0.2 : 0.9);
@@ -206,7 +198,7 @@ public final class SessionReader extends RawClient {
                 RawRead read = RawRead.of(data, offset);
                 Response.Batch batch = read.batch(partition);
                 positions.put(partition, read.nextOffset());
-                boolean isFailing = process.nowMs() < failingUntilMs.getOrDefault(partition, Long.MIN_VALUE);
+                boolean isFailing = failingReads.isFailing(partition, process.nowMs());
                 if (batch.offsets().length > 0 || (!isLimited && !isFailing && read.nextOffset() == offset)) {
                     if (fetched.hasData() && readsFollowers) {
                         long highest = highWatermarks.merge(partition, batch.highWatermark(), Math::max);

@@ -43,12 +43,16 @@ abstract class WireConsumer extends WireClient {
             Errors.FETCH_SESSION_ID_NOT_FOUND,
             Errors.INVALID_FETCH_SESSION_EPOCH);
 
+    /** What a Kafka client receives for a corrupt object, and for an unavailable object store. */
+    private static final Set<Errors> STORE_ERRORS = Set.of(Errors.CORRUPT_MESSAGE, Errors.NOT_LEADER_OR_FOLLOWER);
+
     /** @param leaderEpoch that of the last batch, or -1 */
     record Position(long offset, int leaderEpoch) {}
 
     final Map<TopicPartition, Position> positions = new TreeMap<>();
 
     private final Map<String, FetchSessionHandler> sessions = new HashMap<>();
+    private final FailingReads failingReads = new FailingReads();
     private final int partitionBytes = random.pick(List.of(4 << 10, 64 << 10));
     private int iteration;
 
@@ -145,6 +149,9 @@ abstract class WireConsumer extends WireClient {
                     .findFirst()
                     .orElseGet(() -> new FetchResponseData.PartitionData().setHighWatermark(Response.NONE));
             if (data.errorCode() != Errors.NONE.code()) {
+                if (setup.load().hasStoreFaults && STORE_ERRORS.contains(Errors.forCode(data.errorCode()))) {
+                    failingReads.onStoreError(partition, process.nowMs());
+                }
                 forget(Route.to(partition));
                 continue;
             }
@@ -154,7 +161,8 @@ abstract class WireConsumer extends WireClient {
                 advanced.add(partition);
             }
             // An empty batch in the history says that the broker had nothing more.
-            if (batch.offsets().length > 0 || before.equals(position(partition))) {
+            boolean isFailing = failingReads.isFailing(partition, process.nowMs());
+            if (batch.offsets().length > 0 || (!isFailing && before.equals(position(partition)))) {
                 batches.add(batch);
             }
         }
