@@ -7,10 +7,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -145,12 +141,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
         if (isClosed) {
             return;
         }
-        byte[] bytes;
-        try (InputStream stream = method.streamRequest(message)) {
-            bytes = stream.readAllBytes();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        byte[] bytes = MessageStream.serialize(method.streamRequest(message));
         outbox.onSent(bytes.length);
         whenBegun(() -> {
             SimulatedServerCall<?, ?> call = Objects.requireNonNull(other);
@@ -200,7 +191,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
         if (call != null) {
             call.onConsumed(message.length);
         }
-        listener().onMessage(method.parseResponse(new ByteArrayInputStream(message)));
+        listener().onMessage(method.parseResponse(new MessageStream(message)));
     }
 
     void onHeaders(Metadata headers) {

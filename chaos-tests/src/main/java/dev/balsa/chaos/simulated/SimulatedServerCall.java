@@ -10,10 +10,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -103,7 +99,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
 
     private void deliver(byte[] message) {
         other.onConsumed(message.length);
-        inContext(() -> listener().onMessage(method.parseRequest(new ByteArrayInputStream(message))));
+        inContext(() -> listener().onMessage(method.parseRequest(new MessageStream(message))));
     }
 
     void onHalfClosed() {
@@ -144,12 +140,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
         if (isCancelled) {
             return;
         }
-        byte[] bytes;
-        try (InputStream stream = method.streamResponse(message)) {
-            bytes = stream.readAllBytes();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        byte[] bytes = MessageStream.serialize(method.streamResponse(message));
         outbox.onSent(bytes.length);
         connection.toClient(bytes.length, () -> other.onArrived(bytes));
     }

@@ -274,8 +274,12 @@ final class GroupLoop {
 
     /** Whether any work other than ticks is pending. */
     boolean hasWork() {
-        boolean hasDurableWrites = writeQueues.values().stream().anyMatch(JournalWriteQueue::hasDurableWrites);
-        return hasDurableWrites || !dirty.isEmpty() || !outbox.isEmpty() || hasEvents() || !scans.isEmpty();
+        for (JournalWriteQueue writes : writeQueues.values()) {
+            if (writes.hasDurableWrites()) {
+                return true;
+            }
+        }
+        return !dirty.isEmpty() || !outbox.isEmpty() || hasEvents() || !scans.isEmpty();
     }
 
     private boolean hasEvents() {
