@@ -104,6 +104,7 @@ public record LabSettings(
             command.add(1, "-XX:TieredStopAtLevel=1");
         }
         if (patches.isEmpty()) {
+            JvmCommandLine.SERVER.cacheOption().ifPresent(command::add);
             command.addAll(ClassArchive.classPathOptions());
             return command;
         }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the command line for a child JVM with the same class path. */
@@ -28,8 +29,12 @@ public enum JvmCommandLine {
 
     /** The command line, using the AOT cache if one exists. */
     List<String> withCache() {
-        Path cache = cacheFile();
-        return withOption(cache != null && Files.exists(cache) ? "-XX:AOTCache=" + cache : null);
+        return withOption(cacheOption().orElse(null));
+    }
+
+    /** Returns the option for the installation's AOT cache, if any. It needs the installation's jars as a prefix. */
+    public Optional<String> cacheOption() {
+        return Optional.ofNullable(cacheFile()).filter(Files::exists).map(cache -> "-XX:AOTCache=" + cache);
     }
 
     /** The command line of a training run, which writes the AOT cache on a clean exit. */
