@@ -127,7 +127,8 @@ final class RunCommand implements Callable<Integer> {
             names = "--rate",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Sends per second for each of ten producers, 1 to 1000 (default: ${DEFAULT-VALUE}).")
+            description = "Sends per second for each of ten producers, 1 to 1000 (default: ${DEFAULT-VALUE})."
+                    + " Below 20, the other clients slow down too.")
     private int rate;
 
     @Mixin

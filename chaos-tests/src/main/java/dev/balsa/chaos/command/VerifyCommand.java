@@ -63,7 +63,8 @@ final class VerifyCommand implements Callable<Integer> {
             names = "--rate",
             paramLabel = "N",
             defaultValue = "20",
-            description = "Sends per second for each producer, 1 to 1000 (default: ${DEFAULT-VALUE}).")
+            description = "Sends per second for each producer, 1 to 1000 (default: ${DEFAULT-VALUE})."
+                    + " Below 20, the other clients slow down too.")
     private int rate;
 
     @Option(names = "--seed", paramLabel = "S", description = "Seed of the fault plan (default: random).")

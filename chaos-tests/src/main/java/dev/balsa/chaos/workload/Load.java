@@ -47,6 +47,10 @@ public final class Load implements AutoCloseable {
     private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
     private static final int STEPS_PER_SECOND = 200;
+
+    /** Below this rate of sends, the other clients slow down in proportion, or they alone fill a small machine. */
+    private static final int FULL_PACE_SENDS_PER_SECOND = 20;
+
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
@@ -57,6 +61,9 @@ public final class Load implements AutoCloseable {
     private final Topics topics;
     private final KafkaProgress kafkaProgress;
     private final Set<LoadKind> kinds;
+
+    /** The share of their usual rate that the clients other than senders have, up to 1. */
+    private final double pace;
 
     private final BackupLoad backups;
     private final BulkLoad bulk;
@@ -74,7 +81,7 @@ public final class Load implements AutoCloseable {
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
      * @param shared names the history, the consumer group and an existing topic; any bulk topic must exist too
      * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses the same
-     * @param sendsPerSecond rate of each sender
+     * @param sendsPerSecond rate of each sender; a low one slows the other clients too
      */
     public Load(
             Set<LoadKind> kinds,
@@ -84,6 +91,7 @@ public final class Load implements AutoCloseable {
             List<TopicPartition> idlePartitions,
             int sendsPerSecond) {
         this.kinds = Set.copyOf(kinds);
+        this.pace = Math.min(1, (double) sendsPerSecond / FULL_PACE_SENDS_PER_SECOND);
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
         this.backups = new BackupLoad(shared, RealProcess::clockMs);
@@ -279,7 +287,8 @@ public final class Load implements AutoCloseable {
     }
 
     private void add(LoadKind kind, Role role, int perSecond, IntFunction<Client> factory) {
-        ClientRunner runner = new ClientRunner(kind, context, perSecond, factory);
+        int paced = role == Role.SENDER ? perSecond : (int) Math.ceil(perSecond * pace);
+        ClientRunner runner = new ClientRunner(kind, context, paced, factory);
         (role == Role.SENDER ? senders : others).add(runner);
         if (role != Role.OTHER) {
             crashTargets.add(runner);
