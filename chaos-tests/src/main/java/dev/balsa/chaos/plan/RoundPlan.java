@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * @param trials the ids of the trials
  */
 public record RoundPlan(Plan plan, Set<Integer> trials) {
-    /** A round has one trial for this much time of its random faults. */
+    /** A round has at least one trial for this much time of its random faults. */
     private static final long MS_PER_TRIAL = 10_000;
 
     private static final long TRIAL_MS = 3_000;
@@ -30,10 +30,12 @@ public record RoundPlan(Plan plan, Set<Integer> trials) {
      *
      * @param options those with which {@code random} was generated
      * @param untried the kinds that have had no effect yet; the others among them are left to later rounds
+     * @param trialRounds within how many rounds, this one included, all those kinds must get a trial; at least 1
      * @param isFirst whether the round creates the cluster, so that it can have crashes during bootstrap
      */
-    public static RoundPlan of(Plan random, PlanOptions options, Set<FaultKind> untried, boolean isFirst) {
-        List<FaultKind> kinds = choose(untried, random);
+    public static RoundPlan of(
+            Plan random, PlanOptions options, Set<FaultKind> untried, long trialRounds, boolean isFirst) {
+        List<FaultKind> kinds = choose(untried, trialRounds, random);
         long shiftMs = kinds.stream().filter(kind -> !kind.rollsBack()).count() * (TRIAL_MS + GAP_MS);
         List<PlannedFault> faults = new ArrayList<>();
         random.underLoad().forEach(planned -> faults.add(moved(planned, planned.atMs() + shiftMs)));
@@ -62,13 +64,13 @@ public record RoundPlan(Plan plan, Set<Integer> trials) {
                         .collect(Collectors.toSet()));
     }
 
-    private static List<FaultKind> choose(Set<FaultKind> untried, Plan random) {
+    private static List<FaultKind> choose(Set<FaultKind> untried, long trialRounds, Plan random) {
         List<FaultKind> kinds = new ArrayList<>(untried);
         kinds.remove(FaultKind.BOOTSTRAP_CRASH);
         Collections.sort(kinds);
         Collections.shuffle(kinds, new Random(random.seed()));
         return kinds.stream()
-                .limit(Math.max(1, random.durationMs() / MS_PER_TRIAL))
+                .limit(Math.max(Math.ceilDiv(kinds.size(), trialRounds), random.durationMs() / MS_PER_TRIAL))
                 .sorted(Comparator.comparing(FaultKind::corruptsSilently))
                 .toList();
     }

@@ -50,8 +50,18 @@ public record Soak(
             }
             boolean isFirst = results.isEmpty();
             long roundSeed = isFirst ? seed : seeds.nextInt(1, Integer.MAX_VALUE);
-            RoundPlan plan = RoundPlan.of(scenario.plan(roundSeed, options), options, result.untried(), isFirst);
+            RoundPlan plan = RoundPlan.of(
+                    scenario.plan(roundSeed, options), options, result.untried(), trialRounds(result), isFirst);
             results.add(rounds.run(results.size() + 1, plan));
         }
+    }
+
+    /** Returns half of the rounds that remain at the pace so far. The others are for repeated trials. */
+    private static long trialRounds(SoakResult result) {
+        if (result.rounds().isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        long roundMs = Math.max(1, result.elapsedMs() / result.rounds().size());
+        return Math.max(1, (result.durationMs() - result.elapsedMs()) / roundMs / 2);
     }
 }

@@ -32,6 +32,7 @@ class SoakTest {
     private final List<RoundPlan> plans = new ArrayList<>();
     private final List<SoakResult> published = new ArrayList<>();
     private final Set<FaultKind> harmless = EnumSet.noneOf(FaultKind.class);
+    private long randomFaultsMs = 120_000;
     private IntFunction<Outcome> outcomes = _ -> Outcome.PASSED;
 
     @Test
@@ -45,6 +46,14 @@ class SoakTest {
             assertEquals(List.of(), result.problems(), "seed " + seed);
             assertEquals(Outcome.PASSED, result.outcome());
             assertEquals(HOUR_MS / ROUND_MS, result.rounds().size());
+        }
+    }
+
+    @Test
+    void aSlowMachineWithShortRoundsTriesEveryKindInTime() throws Exception {
+        randomFaultsMs = 30_000;
+        for (long seed = SEED; seed < SEED + SEEDS; seed++) {
+            assertEquals(List.of(), run(Scenario.SOAK, seed, 6 * ROUND_MS).problems(), "seed " + seed);
         }
     }
 
@@ -147,7 +156,8 @@ class SoakTest {
 
     private SoakResult run(Scenario scenario, long seed, long durationMs, Interruption signal) throws Exception {
         plans.clear();
-        PlanOptions options = PlanOptions.of(120_000, scenario.kinds(Nemesis.kinds()), List.of("chaos-0"), List.of());
+        PlanOptions options =
+                PlanOptions.of(randomFaultsMs, scenario.kinds(Nemesis.kinds()), List.of("chaos-0"), List.of());
         return new Soak(scenario, seed, options, durationMs, signal, () -> plans.size() * ROUND_MS)
                 .run(this::pretend, published::add);
     }
