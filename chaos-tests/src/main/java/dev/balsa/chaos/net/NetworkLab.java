@@ -297,9 +297,11 @@ public final class NetworkLab implements BrokerNetwork {
                 });
             }
         }
-        for (String link : firstWords(Shell.run("ip", "-brief", "link", "show"))) {
-            String device = link.replaceAll("@.*", "");
-            if (device.equals(name) || device.startsWith(name + "-")) {
+        List<String> devices = firstWords(Shell.run("ip", "-brief", "link", "show")).stream()
+                .map(link -> link.replaceAll("@.*", ""))
+                .toList();
+        for (String device : devices) {
+            if (device.startsWith(name + "-")) {
                 Shell.run("ip", "link", "delete", device);
             }
         }
@@ -307,6 +309,10 @@ public final class NetworkLab implements BrokerNetwork {
             Shell.run("ip", "netns", "delete", namespace);
         }
         Shell.runWith(rules.removal(), "nft", "-f", "-");
+        // Last, because clients that still run during the JVM's exit would reconnect through the default route.
+        if (devices.contains(name)) {
+            Shell.run("ip", "link", "delete", name);
+        }
     }
 
     private static List<String> firstWords(String output) {
