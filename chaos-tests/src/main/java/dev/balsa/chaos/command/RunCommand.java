@@ -32,6 +32,7 @@ import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
 import dev.balsa.cli.local.Directories;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -127,9 +128,9 @@ final class RunCommand implements Callable<Integer> {
             names = "--rate",
             paramLabel = "N",
             defaultValue = "50",
-            description = "Sends per second for each of ten producers, 1 to 1000 (default: ${DEFAULT-VALUE})."
+            description = "Sends per second for each of ten producers, 0.5 to 1000 (default: ${DEFAULT-VALUE})."
                     + " Below 20, the other clients slow down too.")
-    private int rate;
+    private BigDecimal rate;
 
     @Mixin
     private LoadOption load = new LoadOption();
@@ -174,7 +175,10 @@ final class RunCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         requireInRange("--seconds", seconds, 10, 86_400);
         requireInRange("--brokers", brokers, 1, 9);
-        requireInRange("--rate", rate, 1, 1_000);
+        // With longer pauses between sends, the harness could not tell how soon a partition has recovered.
+        if (rate.doubleValue() < 0.5 || rate.doubleValue() > 1_000) {
+            throw new CommandFailure(ExitCode.USAGE, "--rate has to be from 0.5 to 1000", "balsa chaos run --help");
+        }
         requireInRange("--network", network, 1, 249);
         requireInRange("--tries", tries, 0, 1_000);
         requireInRange("--try-minutes", tryMinutes, 1, 1_440);
@@ -322,7 +326,7 @@ final class RunCommand implements Callable<Integer> {
                 load.kinds(),
                 replay,
                 load.kinds().equals(Set.of(LoadKind.IDLE)) ? RunOptions.IDLE_PARTITIONS : PARTITIONS,
-                rate,
+                rate.doubleValue(),
                 QUIET_MS,
                 new HistoryHeader.MinimumActivity(
                         plan.durationMs() / 1_000 * MIN_OPERATIONS_PER_SECOND,

@@ -26,7 +26,7 @@ public record RunOptions(
         Set<LoadKind> loads,
         String replay,
         int partitions,
-        int sendsPerSecond,
+        double sendsPerSecond,
         long quietMs,
         HistoryHeader.MinimumActivity minimumActivity) {
     /** The topic, whose partitions are {@code chaos-0} and so on. */

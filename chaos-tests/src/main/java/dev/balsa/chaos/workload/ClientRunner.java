@@ -24,11 +24,11 @@ final class ClientRunner {
      * @param perSecond maximum operation rate
      * @param factory creates a client with the given process number
      */
-    ClientRunner(LoadKind kind, WorkloadContext context, int perSecond, IntFunction<Client> factory) {
+    ClientRunner(LoadKind kind, WorkloadContext context, double perSecond, IntFunction<Client> factory) {
         this.kind = kind;
         this.context = context;
         this.factory = factory;
-        this.intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
+        this.intervalNanos = (long) (TimeUnit.SECONDS.toNanos(1) / perSecond);
     }
 
     void start() {

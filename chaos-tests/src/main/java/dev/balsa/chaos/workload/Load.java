@@ -61,9 +61,7 @@ public final class Load implements AutoCloseable {
     private final Topics topics;
     private final KafkaProgress kafkaProgress;
     private final Set<LoadKind> kinds;
-
-    /** The share of their usual rate that the clients other than senders have, up to 1. */
-    private final double pace;
+    private final double sendsPerSecond;
 
     private final BackupLoad backups;
     private final BulkLoad bulk;
@@ -89,9 +87,9 @@ public final class Load implements AutoCloseable {
             String kafkaBootstrap,
             WorkloadContext shared,
             List<TopicPartition> idlePartitions,
-            int sendsPerSecond) {
+            double sendsPerSecond) {
         this.kinds = Set.copyOf(kinds);
-        this.pace = Math.min(1, (double) sendsPerSecond / FULL_PACE_SENDS_PER_SECOND);
+        this.sendsPerSecond = sendsPerSecond;
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
         this.backups = new BackupLoad(shared, RealProcess::clockMs);
@@ -113,9 +111,9 @@ public final class Load implements AutoCloseable {
                     workload.real()
                             .filter(use -> use.kind() == kind)
                             .ifPresent(use -> addRaw(
-                                    workload, kind, use.role(), use.perSecond().applyAsInt(sendsPerSecond)));
+                                    workload, kind, use.role(), use.perSecond().applyAsDouble(sendsPerSecond)));
                 }
-                addOtherClients(kind, sendsPerSecond);
+                addOtherClients(kind);
             }
         }
         if (kinds.stream()
@@ -125,7 +123,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    private void addRaw(RawWorkload workload, LoadKind kind, Role role, int perSecond) {
+    private void addRaw(RawWorkload workload, LoadKind kind, Role role, double perSecond) {
         for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
             add(kind, role, perSecond, number -> {
                 RealProcess<RawClient> process = new RealProcess<>(number, bootstrap, factory);
@@ -138,32 +136,32 @@ public final class Load implements AutoCloseable {
     }
 
     /** Adds the clients that use a client library, and the plain traffic that a workload needs beside its own. */
-    private void addOtherClients(LoadKind kind, int sendsPerSecond) {
+    private void addOtherClients(LoadKind kind) {
         switch (kind) {
-            case MIXED -> mixed(sendsPerSecond);
+            case MIXED -> mixed();
             case MEMBERS ->
                 other(
                         kind,
                         QUERIES_PER_SECOND,
                         process -> inspector(process, topics.group().id()));
             case IDLE -> other(kind, READS_PER_SECOND, process -> new Reader(process, topics.idle(), bootstrap, false));
-            case KAFKA -> kafka(sendsPerSecond);
+            case KAFKA -> kafka();
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
-            case TRANSACTIONS -> transactions(sendsPerSecond);
+            case TRANSACTIONS -> transactions();
             case APPENDS -> {
                 for (int i = 0; i < LIBRARY_APPENDERS; i++) {
                     sender(kind, sendsPerSecond, process -> new Appender(process, context, bootstrap));
                 }
             }
-            case BACKUPS -> backups(sendsPerSecond);
-            case QUEUES -> queues(sendsPerSecond);
-            case BULK -> bulk(sendsPerSecond);
+            case BACKUPS -> backups();
+            case QUEUES -> queues();
+            case BULK -> bulk();
             case TIERING -> addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
             default -> {}
         }
     }
 
-    private void transactions(int sendsPerSecond) {
+    private void transactions() {
         LoadKind kind = LoadKind.TRANSACTIONS;
         String id = new TransactionLoad(context.group()).libraryId();
         sender(
@@ -177,7 +175,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    private void bulk(int sendsPerSecond) {
+    private void bulk() {
         for (TopicPartition partition : bulk.context().partitions()) {
             WorkloadContext target = bulk.context().withPartitions(List.of(partition));
             sender(LoadKind.BULK, sendsPerSecond, process -> new Sender(process, target, bootstrap, STEADY));
@@ -185,7 +183,7 @@ public final class Load implements AutoCloseable {
         other(LoadKind.BULK, 1, bulk::scanner);
     }
 
-    private void backups(int sendsPerSecond) {
+    private void backups() {
         LoadKind kind = LoadKind.BACKUPS;
         if (kinds.contains(LoadKind.COMPACTION)) {
             backups.add(topics.compaction());
@@ -200,7 +198,7 @@ public final class Load implements AutoCloseable {
                         racer -> sender(kind, STEPS_PER_SECOND, number -> new RealProcess<>(number, bootstrap, racer)));
     }
 
-    private void queues(int sendsPerSecond) {
+    private void queues() {
         LoadKind kind = LoadKind.QUEUES;
         QueueLoad queues = topics.queues();
         KafkaClients clients = new KafkaClients(kafkaBootstrap, context, kafkaProgress);
@@ -221,7 +219,7 @@ public final class Load implements AutoCloseable {
         addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
     }
 
-    private void kafka(int sendsPerSecond) {
+    private void kafka() {
         LoadKind kind = LoadKind.KAFKA;
         KafkaClients clients = new KafkaClients(kafkaBootstrap, context, kafkaProgress);
         for (TopicPartition partition : context.partitions()) {
@@ -250,7 +248,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    private void mixed(int sendsPerSecond) {
+    private void mixed() {
         for (TopicPartition partition : context.partitions()) {
             sender(
                     LoadKind.MIXED,
@@ -278,16 +276,17 @@ public final class Load implements AutoCloseable {
         return new Inspector(process, context, admin(), group);
     }
 
-    private void sender(LoadKind kind, int perSecond, IntFunction<Client> factory) {
+    private void sender(LoadKind kind, double perSecond, IntFunction<Client> factory) {
         add(kind, Role.SENDER, perSecond, factory);
     }
 
-    private void other(LoadKind kind, int perSecond, IntFunction<Client> factory) {
+    private void other(LoadKind kind, double perSecond, IntFunction<Client> factory) {
         add(kind, Role.OTHER, perSecond, factory);
     }
 
-    private void add(LoadKind kind, Role role, int perSecond, IntFunction<Client> factory) {
-        int paced = role == Role.SENDER ? perSecond : (int) Math.ceil(perSecond * pace);
+    private void add(LoadKind kind, Role role, double perSecond, IntFunction<Client> factory) {
+        double scaled = Math.max(perSecond * sendsPerSecond / FULL_PACE_SENDS_PER_SECOND, Math.min(1, sendsPerSecond));
+        double paced = role == Role.SENDER ? perSecond : Math.min(perSecond, scaled);
         ClientRunner runner = new ClientRunner(kind, context, paced, factory);
         (role == Role.SENDER ? senders : others).add(runner);
         if (role != Role.OTHER) {

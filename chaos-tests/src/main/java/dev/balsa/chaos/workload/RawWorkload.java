@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.DoubleUnaryOperator;
 import java.util.function.Function;
-import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,7 +199,7 @@ public enum RawWorkload {
     }
 
     /** @param perSecond maps the run's rate of sends to each client's rate of iterations */
-    record Real(LoadKind kind, Role role, IntUnaryOperator perSecond) {}
+    record Real(LoadKind kind, Role role, DoubleUnaryOperator perSecond) {}
 
     /**
      * The use in a seed that draws its features.
@@ -242,7 +242,7 @@ public enum RawWorkload {
         return topics -> List.of(process -> factory.apply(process, topics));
     }
 
-    private static Real sender(LoadKind kind, IntUnaryOperator perSecond) {
+    private static Real sender(LoadKind kind, DoubleUnaryOperator perSecond) {
         return new Real(kind, Role.SENDER, perSecond);
     }
 

@@ -20,8 +20,8 @@ public record TransactionLoad(String prefix) {
     private static final int SENDS_PER_TRANSACTION = 5;
 
     /** Returns the rate of transactions that amounts to this rate of sends. */
-    static int perSecond(int sendsPerSecond) {
-        return Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION);
+    static double perSecond(double sendsPerSecond) {
+        return sendsPerSecond / SENDS_PER_TRANSACTION;
     }
 
     private List<String> interactiveIds() {
