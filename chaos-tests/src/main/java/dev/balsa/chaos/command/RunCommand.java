@@ -130,7 +130,7 @@ final class RunCommand implements Callable<Integer> {
             defaultValue = "50",
             description = "Sends per second for each of ten producers, 0.5 to 1000 (default: ${DEFAULT-VALUE})."
                     + " Below 20, the other clients slow down too.")
-    private BigDecimal rate;
+    private BigDecimal rate = BigDecimal.ZERO;
 
     @Mixin
     private LoadOption load = new LoadOption();
