@@ -34,7 +34,7 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
         Stream<List<ReplicaId>> sharedWithOthers = image.partitions().values().stream()
                 .map(PartitionAssignment::partition)
                 .flatMap(partition -> Stream.of(partition.replicas(), image.targetReplicas(partition)))
-                .filter(voters -> 1 + count(voters, partners) < voters.size());
+                .filter(voters -> hasVoterOutsideBranch(voters, partners));
         return new Divergence(
                 Stream.concat(local.stream(), sharedWithOthers)
                         .filter(voters ->
@@ -42,6 +42,20 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
                         .distinct()
                         .toList(),
                 1 + partners.size());
+    }
+
+    /**
+     * As a partner sees it. A group whose voters are all in the branch has not diverged: each of its majorities includes
+     * a partner, and a partner has lost nothing.
+     *
+     * @param local the voters of every Raft group that has a log on the partner
+     */
+    static Divergence ofPartner(
+            String restored, Set<String> partners, Collection<List<ReplicaId>> local, MetadataImage image) {
+        List<List<ReplicaId>> sharedWithOthers = local.stream()
+                .filter(voters -> hasVoterOutsideBranch(voters, partners))
+                .toList();
+        return of(restored, partners, sharedWithOthers, image);
     }
 
     /**
@@ -61,6 +75,11 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
                                 .map(ReplicaId::brokerId)
                                 .collect(Collectors.toSet())
                                 .equals(controllers));
+    }
+
+    /** Assumes that the restored directory is one of the voters. */
+    private static boolean hasVoterOutsideBranch(List<ReplicaId> voters, Set<String> partners) {
+        return 1 + count(voters, partners) < voters.size();
     }
 
     private static long count(List<ReplicaId> voters, Set<String> incarnations) {

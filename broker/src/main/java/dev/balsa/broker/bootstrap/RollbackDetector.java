@@ -479,15 +479,17 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
-        Divergence divergence = divergence(restored, fork);
+        Divergence divergence =
+                Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
         if (divergence.branchPrevails(targets().size() + 1)) {
             evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
         }
         return divergence;
     }
 
-    private Divergence divergence(DirectoryLineage restored, LineageRelation.Forked fork) {
-        return Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+    private boolean hasDivergedWith(DirectoryLineage restored, LineageRelation.Forked fork) {
+        return Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image())
+                .affects(self.getIncarnation(), controllers());
     }
 
     private Set<Integer> controllers() {
@@ -513,7 +515,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                     && followed != null
                     && LineageRelation.of(original, followed) instanceof LineageRelation.Forked fork
                     && fork.later()
-                    && (isAbandoned || divergence(followed, fork).affects(self.getIncarnation(), controllers()))) {
+                    && (isAbandoned || hasDivergedWith(followed, fork))) {
                 evictAsDiverged(followed, "with node " + self.getNodeId() + " while most nodes were unreachable");
             }
         }

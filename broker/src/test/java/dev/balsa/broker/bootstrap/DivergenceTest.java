@@ -64,6 +64,17 @@ class DivergenceTest {
     }
 
     @Test
+    void partnerKeepsTheOnlyOtherReplicaOfAPartition() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2)), 2);
+        for (int witness = 3; witness <= 5; witness++) {
+            nodes[witness].groups = List.of(CONTROLLERS);
+        }
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK), evictions());
+        assertTrue(nodes[2].admits(nodes[3]));
+    }
+
+    @Test
     void partnerKeepsItsDataWhenItLaterJoinsAGroupOfTheRestoredNode() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4)), 2);
         connectAll();
