@@ -143,8 +143,9 @@ final class RecoveryPlanner {
             return plan;
         }
         String reason = "its replicas on brokers " + brokerIds(replicas.stream()) + " have halted or diverged; to use"
-                + " such a replica, stop its broker, delete the file `diverged` if the replica's directory has one, and"
-                + " start the broker; to do without it, stop its broker and declare that lost";
+                + " a halted replica, restart its broker; to use a diverged one, stop the brokers that have the leader's"
+                + " version and declare them lost, then stop its broker, delete the file `diverged` in its directory,"
+                + " and start it; to do without such a replica, stop its broker and declare that lost";
         return new LostGroup(
                 plan.partition(),
                 plan.lostVoters(),
