@@ -16,7 +16,8 @@ import java.time.Duration;
  * @param reconnectMin the initial reconnect backoff
  * @param reconnectMax the maximum reconnect backoff
  * @param connectTimeout the TCP connect timeout
- * @param handshakeTimeout from the start of an attempt until the handshake response
+ * @param handshakeTimeout from the start of an attempt until the handshake response. An unreachable peer fails by
+ *     {@code connectTimeout}, so this one has to suit a peer that is short of CPU time.
  * @param idlePingInterval idle time after which an empty frame is sent to detect a network partition
  * @param keepAliveTime idle time before a gRPC keepalive ping
  * @param keepAliveTimeout closes a connection whose ping or data stays unacknowledged
@@ -50,7 +51,7 @@ public record TransportSettings(
             /* reconnectMin= */ Duration.ofMillis(50),
             /* reconnectMax= */ Duration.ofSeconds(1),
             /* connectTimeout= */ Duration.ofSeconds(1),
-            /* handshakeTimeout= */ Duration.ofSeconds(2),
+            /* handshakeTimeout= */ Duration.ofSeconds(10),
             /* idlePingInterval= */ Duration.ofSeconds(1),
             /* keepAliveTime= */ Duration.ofSeconds(20),
             /* keepAliveTimeout= */ Duration.ofSeconds(5));
