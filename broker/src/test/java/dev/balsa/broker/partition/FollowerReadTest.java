@@ -165,7 +165,8 @@ class FollowerReadTest {
     }
 
     private static PeerStatus peer(int id, MemberType type, boolean isCaughtUp, boolean mayLead) {
-        return new PeerStatus(new ReplicaId(id, new UUID(7, id)), type, 5, 0, isCaughtUp, false, true, mayLead, true);
+        return new PeerStatus(
+                new ReplicaId(id, new UUID(7, id)), type, 5, 0, isCaughtUp, isCaughtUp, false, true, mayLead, true);
     }
 
     private OptionalInt referral(Integer... nearby) {

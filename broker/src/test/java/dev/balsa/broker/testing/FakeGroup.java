@@ -218,7 +218,16 @@ public final class FakeGroup implements RaftGroup {
     public void pin(long index, long ticksSinceContact) {
         pinnedIndex = index;
         peers = List.of(new PeerStatus(
-                replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false, true, true));
+                replica(2),
+                PeerStatus.MemberType.VOTER,
+                index,
+                ticksSinceContact,
+                false,
+                false,
+                true,
+                false,
+                true,
+                true));
     }
 
     public void setPeers(PeerStatus... statuses) {

@@ -414,8 +414,7 @@ final class LeaderRole implements RoleState {
             peer.renew(rounds.sentTick(response.round()));
         }
         advanceReads(out);
-        // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
-        // peer.
+        // ReadIndex rounds run back to back, so only periodic rounds are used to detect a restarted peer.
         boolean acksPeriodicRound = response.round() >= rounds.latestPeriodic();
         if (acksPeriodicRound && peer.hasLostMatch(response.durableIndex())) {
             replicator.onMatchLost(peer, out);
@@ -425,7 +424,7 @@ final class LeaderRole implements RoleState {
             onMatchAdvanced(out);
             links.announceCommit(peer);
         }
-        if (acksPeriodicRound && peer.isProbeLost(rounds.latestPeriodic())) {
+        if (peer.isProbeLost(response.round(), rounds.latestPeriodic())) {
             replicator.repeatProbe(peer, out);
         }
         replicator.replicate(peer, out);
@@ -570,6 +569,7 @@ final class LeaderRole implements RoleState {
                 peer.matchIndex(),
                 state.tick() - peer.contactTick(),
                 membership.isCaughtUp(peer),
+                membership.keepsUp(peer),
                 peer.state() == PeerProgress.State.SNAPSHOT,
                 peer.state() == PeerProgress.State.REPLICATE,
                 !peer.disk().shouldNotLead(),

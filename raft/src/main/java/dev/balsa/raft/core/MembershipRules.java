@@ -14,14 +14,23 @@ final class MembershipRules {
     private final PeerSet peers;
     private long committedAtRound;
 
+    /** The commit index at the start of the current catch-up round, which lasts an election timeout. */
+    private long catchUpIndex;
+
+    private long catchUpEndTick;
+
     MembershipRules(GroupState state, PeerSet peers) {
         this.state = state;
         this.peers = peers;
     }
 
-    /** Records the commit index that a learner must reach to count as caught up until the next periodic round. */
+    /** Records the commit index that a peer must reach to count as caught up until the next periodic round. */
     void onRoundStart() {
         committedAtRound = state.commitIndex();
+        if (state.tick() >= catchUpEndTick) {
+            catchUpIndex = committedAtRound;
+            catchUpEndTick = state.tick() + state.settings.electionTicksMin();
+        }
     }
 
     /**
@@ -29,10 +38,22 @@ final class MembershipRules {
      * slightly.
      */
     boolean isCaughtUp(PeerProgress peer) {
+        return hasReached(peer, committedAtRound);
+    }
+
+    /**
+     * Whether the peer is caught up, or has completed a catch-up round within an election timeout (Raft thesis, section
+     * 4.2.1). Under load, a peer whose round trip exceeds the heartbeat interval achieves only the latter.
+     */
+    boolean keepsUp(PeerProgress peer) {
+        return isCaughtUp(peer) || (state.tick() < catchUpEndTick && hasReached(peer, catchUpIndex));
+    }
+
+    private boolean hasReached(PeerProgress peer, long commitIndex) {
         return peer.state() == PeerProgress.State.REPLICATE
                 && !peer.hasLostLog()
-                && committedAtRound > 0
-                && peer.matchIndex() >= committedAtRound
+                && commitIndex > 0
+                && peer.matchIndex() >= commitIndex
                 && state.tick() - peer.contactTick() < state.settings.electionTicksMin();
     }
 
@@ -59,7 +80,7 @@ final class MembershipRules {
                 PeerProgress learner = peers.find(change.replica());
                 // A learner that lacks the current configuration may not know that it is a member, and delete its log.
                 boolean isReady = learner != null
-                        && isCaughtUp(learner)
+                        && keepsUp(learner)
                         && learner.matchIndex() >= state.configurations.currentIndex();
                 yield isReady ? null : ChangeRejectReason.NOT_CAUGHT_UP;
             }

@@ -78,7 +78,7 @@ final class PeerProgress {
     /** Whether sending is paused, because a probe awaits its response or the peer is unreachable. Only in PROBE. */
     private boolean probeInFlight;
 
-    /** The latest periodic heartbeat round when {@link #probeInFlight} was set. */
+    /** The latest heartbeat round when {@link #probeInFlight} was set. */
     private long probeRound;
 
     /** The tick of the peer's last message, initially the creation tick. Used for CheckQuorum and observer expiry. */
@@ -334,9 +334,12 @@ final class PeerProgress {
         return state != State.SNAPSHOT && durableIndex < matchAtRoundStart;
     }
 
-    /** A probe counts as lost once the peer responds to a later heartbeat round. */
-    boolean isProbeLost(long responseRound) {
-        return state == State.PROBE && probeInFlight && responseRound > probeRound;
+    /**
+     * A probe counts as lost once the peer responds to a later heartbeat round, however late. ReadIndex rounds run back
+     * to back, so a periodic round must have begun since the probe too.
+     */
+    boolean isProbeLost(long responseRound, long latestPeriodicRound) {
+        return state == State.PROBE && probeInFlight && Math.min(responseRound, latestPeriodicRound) > probeRound;
     }
 
     DiskState disk() {

@@ -8,7 +8,8 @@ import dev.balsa.raft.ReplicaId;
  * @param memberType in the leader's configuration
  * @param matchIndex the highest index known to be durable on the peer; 0 until it responds in this term
  * @param ticksSinceContact ticks since its last message in this term
- * @param isCaughtUp it has the entries committed at the last heartbeat, as required to promote a learner
+ * @param isCaughtUp it has the entries committed at the last heartbeat
+ * @param keepsUp it is caught up, or lags by less than an election timeout, as required to promote a learner
  * @param isInstallingSnapshot the leader is sending it a snapshot
  * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
  * @param mayLead its disk is neither full, corrupt nor slow
@@ -20,6 +21,7 @@ public record PeerStatus(
         long matchIndex,
         long ticksSinceContact,
         boolean isCaughtUp,
+        boolean keepsUp,
         boolean isInstallingSnapshot,
         boolean isReplicating,
         boolean mayLead,

@@ -97,7 +97,7 @@ final class Replicator {
         }
         out.mark("window-released-unreachable");
         peer.becomeProbe(peer.resumeIndex(), state.nextSession());
-        peer.pauseProbing(rounds.latestPeriodic());
+        peer.pauseProbing(rounds.latest());
     }
 
     /**
@@ -244,7 +244,7 @@ final class Replicator {
             snapshots.begin(peer, out);
             return;
         }
-        peer.pauseProbing(rounds.latestPeriodic());
+        peer.pauseProbing(rounds.latest());
         long prevIndex = peer.nextIndex() - 1;
         if (awaitsRepair(prevIndex, out)) {
             return;

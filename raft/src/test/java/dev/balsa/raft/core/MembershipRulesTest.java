@@ -74,6 +74,31 @@ class MembershipRulesTest {
     }
 
     @Test
+    void promotesALearnerThatLagsByLessThanAnElectionTimeout() {
+        state.advanceCommit(3, out);
+        rules.onRoundStart();
+        state.advanceCommit(4, out);
+        state.advance(Replicas.SETTINGS.electionTicksMin() - 1);
+        rules.onRoundStart();
+        learner().advanceMatch(3);
+        learner().becomeReplicate();
+        learner().recordContact(state.tick());
+        assertFalse(rules.isCaughtUp(learner()));
+        assertNull(rules.validate(PROMOTED));
+
+        state.advance(1);
+        assertFalse(rules.keepsUp(learner()), "the catch-up round is over");
+        rules.onRoundStart();
+        assertFalse(rules.keepsUp(learner()), "the next one needs index 4");
+
+        state.append(new Entry(5, 2, EntryKind.CONFIGURATION, MEMBERS.encode(), MEMBERS), out);
+        state.advanceCommit(5, out);
+        rules.onRoundStart();
+        learner().advanceMatch(4);
+        assertTrue(rules.keepsUp(learner()));
+    }
+
+    @Test
     void rejectsInvalidChanges() {
         state.advanceCommit(4, out);
         assertEquals(ChangeRejectReason.NOT_ONE_REPLICA, rules.validate(MEMBERS));

@@ -53,12 +53,14 @@ class PeerProgressTest {
 
     @Test
     void probeIsLostOnceLaterRoundIsAcked() {
-        assertFalse(peer.isProbeLost(9), "none was sent");
+        assertFalse(peer.isProbeLost(9, 9), "none was sent");
         peer.pauseProbing(4);
-        assertFalse(peer.isProbeLost(4));
-        assertTrue(peer.isProbeLost(5));
+        assertFalse(peer.isProbeLost(4, 5));
+        assertFalse(peer.isProbeLost(5, 4), "only a ReadIndex round has begun");
+        assertTrue(peer.isProbeLost(5, 5));
+        assertTrue(peer.isProbeLost(5, 8), "a late response");
         peer.becomeReplicate();
-        assertFalse(peer.isProbeLost(6));
+        assertFalse(peer.isProbeLost(6, 6));
     }
 
     @Test

@@ -123,7 +123,7 @@ public final class ReassignmentDriver {
     }
 
     private static boolean isCaughtUp(PeerStatus peer) {
-        return peer.isCaughtUp() && !peer.isInstallingSnapshot();
+        return peer.keepsUp() && !peer.isInstallingSnapshot();
     }
 
     private void change(Configuration configuration) {

@@ -50,6 +50,7 @@ class ReplicationProbeTest {
                 ticksSinceContact,
                 false,
                 false,
+                false,
                 replicating,
                 true,
                 true);

@@ -57,7 +57,7 @@ class ReleaseCallTest {
 
     private static PeerStatus peer(
             ReplicaId replica, PeerStatus.MemberType type, boolean isCaughtUp, boolean isHealthy) {
-        return new PeerStatus(replica, type, 8, 0, isCaughtUp, false, true, isHealthy, isHealthy);
+        return new PeerStatus(replica, type, 8, 0, isCaughtUp, isCaughtUp, false, true, isHealthy, isHealthy);
     }
 
     private static <T> T stub(Class<T> type, InvocationHandler handler) {
@@ -193,7 +193,7 @@ class ReleaseCallTest {
     void slowFollowerCountsOnlyBesideAHealthyLeader() {
         peers = List.of(
                 new PeerStatus(
-                        SECOND, PeerStatus.MemberType.VOTER, 8, 0, true, false, true, /* mayLead= */ false, true),
+                        SECOND, PeerStatus.MemberType.VOTER, 8, 0, true, true, false, true, /* mayLead= */ false, true),
                 intact(THIRD));
         assertInstanceOf(Outcome.Released.class, release());
         disk = FULL;

@@ -120,7 +120,7 @@ class ReplicaSurveyTest {
 
     private static PeerStatus peer(
             ReplicaId id, MemberType type, boolean isCaughtUp, boolean mayLead, boolean isUsable) {
-        return new PeerStatus(id, type, 8, 0, isCaughtUp, false, true, mayLead, isUsable);
+        return new PeerStatus(id, type, 8, 0, isCaughtUp, isCaughtUp, false, true, mayLead, isUsable);
     }
 
     private static PeerStatus intact(ReplicaId id) {

@@ -36,7 +36,8 @@ class LeaderBalancerTest {
     private long nowNanos;
 
     private static PeerStatus voter(ReplicaId id, long silentTicks, boolean caughtUp, boolean mayLead) {
-        return new PeerStatus(id, PeerStatus.MemberType.VOTER, 1, silentTicks, caughtUp, false, true, mayLead, true);
+        return new PeerStatus(
+                id, PeerStatus.MemberType.VOTER, 1, silentTicks, caughtUp, caughtUp, false, true, mayLead, true);
     }
 
     /** Checks once per second, and returns the first successor. */

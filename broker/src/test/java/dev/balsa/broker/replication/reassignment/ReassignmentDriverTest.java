@@ -45,7 +45,7 @@ class ReassignmentDriverTest {
             true,
             CampaignReason.UNKNOWN);
     private static final PeerStatus IN_SYNC =
-            new PeerStatus(PREFERRED, PeerStatus.MemberType.VOTER, 1, 0, true, false, true, true, true);
+            new PeerStatus(PREFERRED, PeerStatus.MemberType.VOTER, 1, 0, true, true, false, true, true, true);
 
     private final List<Object> transfers = new ArrayList<>();
     private boolean hasRoom;
