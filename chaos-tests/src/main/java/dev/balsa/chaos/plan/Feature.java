@@ -88,7 +88,9 @@ public enum Feature {
     /** Every broker is asked for its high watermarks, also after it was deposed. */
     LEASE_READS(0.25),
     /** One disk at a time is replaced by an empty one. */
-    WIPES(0.05);
+    WIPES(0.05),
+    /** Every round trip between one broker and the others exceeds the heartbeat interval. Drawn by the fast mix. */
+    DISTANT_BROKER(0);
 
     private final double probability;
 

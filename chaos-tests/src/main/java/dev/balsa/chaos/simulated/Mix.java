@@ -29,6 +29,7 @@ public enum Mix {
             Map.entry(Feature.WIPES, 0.15),
             Map.entry(Feature.METADATA_CUTS, 0.15),
             Map.entry(Feature.MOVES, 0.15),
+            Map.entry(Feature.DISTANT_BROKER, 0.1),
             Map.entry(Feature.MEMBERSHIP, 0.05));
 
     private static final Set<FaultKind> FAST_KINDS = Set.of(

@@ -53,6 +53,10 @@ public final class SimulatedRun {
     private static final long WATCH_PAUSE_MS = 300;
     private static final int MAX_LOOPS = 4;
 
+    /** Connections, the comparison of lineages, an election and the first commit take about a dozen round trips. */
+    private static final HistoryHeader.Limits DISTANT_LIMITS =
+            new HistoryHeader.Limits(HistoryHeader.Limits.DEFAULT.gapMs(), /* recoveryMs= */ 10_000);
+
     private final Mix mix;
     private final SimulatedWorld world;
     private final Plan plan;
@@ -109,6 +113,9 @@ public final class SimulatedRun {
         if (features.contains(Feature.WORKER_PAUSES)) {
             world.pauses().enable(WorkerPauses.random(world.random("worker-pauses")));
         }
+        if (features.contains(Feature.DISTANT_BROKER)) {
+            moveOneBrokerAway(network, shape.brokers(), world.random("distance"));
+        }
         adminProcess = context.newProcess();
         admin = new SimulatedAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
@@ -122,6 +129,16 @@ public final class SimulatedRun {
             workloads.add(services);
         }
         admin.onProblem(problem -> workloads.forEach(workload -> workload.onProblem(problem)));
+    }
+
+    /** Unlike a fault, the delay lasts for the whole run. */
+    private static void moveOneBrokerAway(SimulatedNetwork network, int brokers, Randomness random) {
+        int distant = random.between(1, brokers);
+        var delay = new SimulatedLink.Degradation(/* delayMs= */ random.between(110, 200), 0, 0, 0);
+        IntStream.rangeClosed(1, brokers).filter(id -> id != distant).forEach(id -> {
+            network.link(distant, id).add(delay);
+            network.link(id, distant).add(delay);
+        });
     }
 
     static long us(long ms) {
@@ -171,7 +188,9 @@ public final class SimulatedRun {
                 "1970-01-01T00:00:00Z",
                 /* recordsElections= */ true,
                 MIN_ACTIVITY,
-                HistoryHeader.Limits.DEFAULT);
+                options.features(world.seed()).contains(Feature.DISTANT_BROKER)
+                        ? DISTANT_LIMITS
+                        : HistoryHeader.Limits.DEFAULT);
     }
 
     /** Runs a seed to completion or to its first violation. Thread-safe. */
