@@ -244,6 +244,9 @@ final class MembershipControl {
                     "replication factor " + factor + " needs as many running brokers, but there are " + running
                             + "; start more brokers or use a lower replication factor");
         }
+        for (PartitionImage partition : topic.partitions()) {
+            requireHosts(image, partition.brokers(), factor);
+        }
         requireLeaders(partition -> partition.topic().equals(name));
         records.add(MetadataRecords.replicationFactorChanged(topic.id(), factor));
         Map<UUID, Integer> resizing = new TreeMap<>(goals.resizing());
@@ -251,11 +254,26 @@ final class MembershipControl {
         return (TopicName.isInternal(name) ? goals.withFixedSize(topic.id()) : goals).withResizing(resizing);
     }
 
+    /** Rejects a number of replicas with which a decommission would never end. */
+    static void requireHosts(MetadataImage image, List<Integer> brokers, int replicas) throws FailureException {
+        if (MovePlanner.blocksDecommission(image, brokers, replicas)) {
+            throw new FailureException(
+                    ErrorReason.TOO_FEW_BROKERS,
+                    replicas + " replicas need a broker that is being decommissioned; use fewer, add a broker, or end"
+                            + " the decommission with `balsa broker undrain ID`");
+        }
+    }
+
+    /** Keeps a lower replication factor without which a decommission would never end. */
     private ClusterMembership cancel() {
         revert(goals, _ -> true);
-        for (UUID id : goals.resizing().keySet()) {
+        Map<UUID, Integer> needed = new TreeMap<>();
+        for (Map.Entry<UUID, Integer> goal : goals.resizing().entrySet()) {
+            UUID id = goal.getKey();
             TopicImage topic = image.topic(id);
-            if (topic != null) {
+            if (topic != null && blocksDecommission(topic)) {
+                needed.put(id, goal.getValue());
+            } else if (topic != null) {
                 int smallest = topic.partitions().stream()
                         .mapToInt(partition -> partition.replicas().size())
                         .min()
@@ -263,7 +281,13 @@ final class MembershipControl {
                 records.add(MetadataRecords.replicationFactorChanged(id, smallest));
             }
         }
-        return goals.withRebalancing(false).withResizing(Map.of());
+        return goals.withRebalancing(false).withResizing(needed);
+    }
+
+    private boolean blocksDecommission(TopicImage topic) {
+        return topic.partitions().stream()
+                .map(PartitionImage::brokers)
+                .anyMatch(brokers -> MovePlanner.blocksDecommission(image, brokers, brokers.size()));
     }
 
     /** Sends the selected reassignments back to their origin, unless that includes a broker that must be emptied. */

@@ -64,6 +64,12 @@ final class MovePlanner {
                 .toList();
     }
 
+    /** Whether a partition on these brokers could never leave a decommissioning one if it had this many replicas. */
+    static boolean blocksDecommission(MetadataImage image, List<Integer> brokers, int replicas) {
+        return brokers.stream().anyMatch(image.membership()::isDecommissioning)
+                && replicas > hosts(image).size();
+    }
+
     private Map<RaftGroupId, List<Integer>> plan() {
         for (PartitionAssignment partition : image.partitions().values()) {
             Integer factor = goals.resizing().get(partition.topicId());

@@ -149,6 +149,9 @@ final class ReassignmentControl {
                 CapacityCheck.requireOneMore(image, id, live);
             }
         }
+        if (brokers.size() > partition.brokers().size()) {
+            MembershipControl.requireHosts(image, brokers, brokers.size());
+        }
     }
 
     /** Ignores a report for a superseded target; the leader reports again when it reaches the new one. */

@@ -391,6 +391,38 @@ class MembershipControlTest {
     }
 
     @Test
+    void decommissionKeepsTheLowerReplicationFactorThatItNeeds() throws FailureException {
+        addBrokers("", "", "", "");
+        create("t", 4, 4);
+        request(new MembershipRequest.ChangeReplicationFactor("t", 3, KEEP));
+        request(new MembershipRequest.Decommission(4, KEEP));
+
+        assertRejected(
+                new MembershipRequest.ChangeReplicationFactor("t", 4, KEEP), ErrorReason.TOO_FEW_BROKERS, "undrain");
+        request(new MembershipRequest.CancelMoves());
+
+        settle(new Random(1));
+        assertTrue(image.isDecommissioned(4));
+        assertEquals(3, CommandEvaluator.requireTopic(image, "t").replicationFactor());
+    }
+
+    @Test
+    void reassignmentLeavesAHostForTheReplicaOfADecommissionedBroker() throws FailureException {
+        addBrokers("", "", "", "");
+        create("t", 1, 3);
+        var resizing = ControllerCommand.Resizing.PERMANENT;
+        execute(new ControllerCommand.ReassignPartition("t", 0, List.of(1, 2, 4), false, resizing, false));
+        settle(new Random(1));
+        request(new MembershipRequest.Decommission(4, KEEP));
+
+        var toAll = new ControllerCommand.ReassignPartition("t", 0, List.of(1, 2, 3, 4), false, resizing, false);
+        Failure failure =
+                assertThrows(FailureException.class, () -> execute(toAll)).failure();
+
+        assertEquals(ErrorReason.TOO_FEW_BROKERS, failure.reason());
+    }
+
+    @Test
     void deadBrokerIsDecommissionedAndReturnsOnlyWithAnEmptyDirectory() throws FailureException {
         addBrokers("", "", "", "");
         create("t", 100, 3);
