@@ -7,7 +7,6 @@ import dev.balsa.chaos.workload.TopicChurn;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
@@ -164,16 +163,23 @@ final class LastingOutage {
                 .toList();
     }
 
-    /** Whether a majority runs of the configuration that the voter with the most complete log has. */
+    /**
+     * Whether the voter with the most complete log can be elected. A replica that has also received its own removal
+     * gives it no vote: a later configuration is then in effect.
+     */
     private static boolean hasMajority(List<RaftStatus> running) {
-        Configuration newest = running.stream()
+        return running.stream()
                 .filter(RaftStatus::isVoter)
                 .max(RedundancyOracle.BY_LOG)
-                .map(RaftStatus::configuration)
-                .orElse(Configuration.EMPTY);
-        long voters = running.stream()
-                .filter(replica -> newest.isVoter(replica.self(), replica.logId()))
+                .filter(candidate -> votes(candidate, running)
+                        > candidate.configuration().voters().size() / 2)
+                .isPresent();
+    }
+
+    private static long votes(RaftStatus candidate, List<RaftStatus> running) {
+        return running.stream()
+                .filter(replica -> candidate.configuration().isVoter(replica.self(), replica.logId()))
+                .filter(replica -> RedundancyOracle.BY_LOG.compare(replica, candidate) <= 0)
                 .count();
-        return voters > newest.voters().size() / 2;
     }
 }
