@@ -16,6 +16,7 @@ public final class WorkloadProgress {
 
     private final Map<Integer, Successes> byProcess = new HashMap<>();
     private final Map<String, Successes> byName = new TreeMap<>();
+    private boolean hasObservedFault;
 
     private static final class Successes {
         private long all;
@@ -39,13 +40,15 @@ public final class WorkloadProgress {
         if (event instanceof HistoryEvent.Joined(int process, String load)) {
             joined(process, load);
         } else if (event instanceof HistoryEvent.Succeeded) {
-            succeeded(event.process(), /* isAfterFault= */ false);
+            succeeded(event.process(), hasObservedFault);
+        } else if (event instanceof HistoryEvent.Fault) {
+            hasObservedFault = true;
         }
     }
 
     /** Whether every workload has as many successful operations as the checker requires. */
     public boolean hasEnoughSuccesses() {
-        return voidReasons(/* hasFaults= */ false).isEmpty();
+        return voidReasons(hasObservedFault).isEmpty();
     }
 
     /** Returns the reasons why the run is inconclusive. */

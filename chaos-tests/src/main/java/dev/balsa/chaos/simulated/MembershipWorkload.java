@@ -53,7 +53,8 @@ final class MembershipWorkload implements Workload {
                 .until(
                         Invariant.MEMBERSHIP,
                         Objects.requireNonNull(churn)::isSettled,
-                        () -> "the membership changes are incomplete");
+                        () -> "the membership changes are incomplete: "
+                                + Objects.requireNonNull(churn).describeStatus());
         cluster.waiter()
                 .until(
                         Invariant.MEMBERSHIP,

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import com.google.protobuf.TextFormat;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.proto.v1.AddControllerRequest;
@@ -28,6 +29,7 @@ public final class MembershipChurn extends TopicClient {
 
     private final boolean decommissions;
     private BooleanSupplier isSuspended = () -> false;
+    private MembershipStatus lastStatus = MembershipStatus.getDefaultInstance();
     private boolean isFinishing;
     private boolean isSettled;
     private boolean hasEndedDrains;
@@ -56,6 +58,11 @@ public final class MembershipChurn extends TopicClient {
         return isSettled;
     }
 
+    /** Describes the response to the last request. */
+    public String describeStatus() {
+        return TextFormat.printer().emittingSingleLine(true).printToString(lastStatus);
+    }
+
     /** Whether, after {@link #finish}, no broker was drained at the last request. */
     boolean hasEndedDrains() {
         return hasEndedDrains;
@@ -71,6 +78,7 @@ public final class MembershipChurn extends TopicClient {
     }
 
     private void next(MembershipStatus status) {
+        lastStatus = status;
         hasEndedDrains = isFinishing && status.getDrainedBrokersCount() == 0;
         isSettled = isFinishing
                 && status.equals(MembershipStatus.newBuilder()
