@@ -45,8 +45,8 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
     }
 
     /**
-     * As a partner sees it. A group whose voters are all in the branch has not diverged: each of its majorities includes
-     * a partner, and a partner has lost nothing.
+     * As a partner sees it. A group whose voters are all in the branch has not diverged: each of its majorities
+     * includes a partner, and a partner has lost nothing.
      *
      * @param local the voters of every Raft group that has a log on the partner
      */
