@@ -3,6 +3,7 @@ package dev.balsa.chaos.plan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.simulated.Mix;
 import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.simulated.SimulatedRun;
 import java.util.EnumSet;
@@ -20,7 +21,8 @@ class SwarmPlanTest {
             drawn.addAll(Feature.draw(seed));
             always.retainAll(Feature.draw(seed));
         }
-        assertEquals(EnumSet.allOf(Feature.class), drawn);
+        assertEquals(EnumSet.complementOf(EnumSet.of(Feature.DISTANT_BROKER)), drawn);
+        assertTrue(Mix.FAST.offers(Feature.DISTANT_BROKER));
         assertEquals(Set.of(), always);
     }
 
