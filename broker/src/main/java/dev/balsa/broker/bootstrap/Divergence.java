@@ -45,17 +45,21 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
     }
 
     /**
-     * As a partner sees it. A group whose voters are all in the branch has not diverged: each of its majorities
-     * includes a partner, and a partner has lost nothing.
+     * As a partner sees it. A partition whose voters are all in the branch does not count, since the partner may have
+     * its last copy. The metadata log always counts: the restored node may once have been its only voter.
      *
      * @param local the voters of every Raft group that has a log on the partner
      */
     static Divergence ofPartner(
-            String restored, Set<String> partners, Collection<List<ReplicaId>> local, MetadataImage image) {
-        List<List<ReplicaId>> sharedWithOthers = local.stream()
-                .filter(voters -> hasVoterOutsideBranch(voters, partners))
+            String restored,
+            Set<String> partners,
+            Collection<List<ReplicaId>> local,
+            Set<Integer> controllers,
+            MetadataImage image) {
+        List<List<ReplicaId>> counted = local.stream()
+                .filter(voters -> hasVoterOutsideBranch(voters, partners) || isOn(voters, controllers))
                 .toList();
-        return of(restored, partners, sharedWithOthers, image);
+        return of(restored, partners, counted, image);
     }
 
     /**
@@ -69,12 +73,14 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
      * Returns whether a directory that has heard from the branch may hold its entries. Every node has the metadata log.
      */
     boolean affects(String incarnation, Set<Integer> controllers) {
-        return groups.stream()
-                .anyMatch(voters -> count(voters, Set.of(incarnation)) > 0
-                        || voters.stream()
-                                .map(ReplicaId::brokerId)
-                                .collect(Collectors.toSet())
-                                .equals(controllers));
+        return groups.stream().anyMatch(voters -> count(voters, Set.of(incarnation)) > 0 || isOn(voters, controllers));
+    }
+
+    private static boolean isOn(List<ReplicaId> voters, Set<Integer> nodeIds) {
+        return voters.stream()
+                .map(ReplicaId::brokerId)
+                .collect(Collectors.toSet())
+                .equals(nodeIds);
     }
 
     /** Assumes that the restored directory is one of the voters. */

@@ -488,8 +488,10 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     }
 
     private boolean hasDivergedWith(DirectoryLineage restored, LineageRelation.Forked fork) {
-        return Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image())
-                .affects(self.getIncarnation(), controllers());
+        Set<Integer> controllers = controllers();
+        return Divergence.ofPartner(
+                        restored.getIncarnation(), fork.partners(), host.voterSets(), controllers, host.image())
+                .affects(self.getIncarnation(), controllers);
     }
 
     private Set<Integer> controllers() {

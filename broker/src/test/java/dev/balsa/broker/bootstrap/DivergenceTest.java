@@ -75,6 +75,16 @@ class DivergenceTest {
     }
 
     @Test
+    void partnerIsQuarantinedIfTheCopyIsOfTheOnlyController() throws IOException {
+        restoreWithPartners(List.of(List.of(1), List.of(2, 4, 5), List.of(3, 4, 5)), 2);
+        for (int witness = 3; witness <= 5; witness++) {
+            nodes[witness].groups = List.of(List.of(1, 3, 4), List.of(2, 4, 5), List.of(3, 4, 5));
+        }
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
     void partnerKeepsItsDataWhenItLaterJoinsAGroupOfTheRestoredNode() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4)), 2);
         connectAll();
