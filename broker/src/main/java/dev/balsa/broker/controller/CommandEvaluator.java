@@ -157,7 +157,7 @@ final class CommandEvaluator {
                 if (change.request() instanceof MembershipRequest.Rebalance && !change.validateOnly()) {
                     moves.planAgain();
                 }
-                yield MembershipControl.decide(image, change, initialControllers, live);
+                yield MembershipControl.decide(image, change, initialControllers, live, settings);
             }
             case ControllerCommand.AdvanceMoves advance ->
                 new CommandDecision(moves.advance(image, live, advance), new CommandResult.ClusterChanged());

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -57,17 +58,19 @@ final class MembershipControl {
             MetadataImage image,
             ControllerCommand.ChangeMembership command,
             List<Integer> initialControllers,
-            LiveBrokers live)
+            LiveBrokers live,
+            ControllerSettings settings)
             throws FailureException {
-        return new MembershipControl(image, initialControllers, command.survey()).decide(command, live);
+        return new MembershipControl(image, initialControllers, command.survey()).decide(command, live, settings);
     }
 
-    private CommandDecision decide(ControllerCommand.ChangeMembership command, LiveBrokers live)
+    private CommandDecision decide(
+            ControllerCommand.ChangeMembership command, LiveBrokers live, ControllerSettings settings)
             throws FailureException {
         ClusterMembership changed = switch (command.request()) {
             case MembershipRequest.Describe() -> goals;
             case MembershipRequest.Drain(int id, boolean force) -> drain(id, force);
-            case MembershipRequest.Undrain(int id) -> undrain(id);
+            case MembershipRequest.Undrain(int id) -> undrain(id, settings);
             case MembershipRequest.Decommission(int id, OptionalLong throttle) -> throttled(decommission(id), throttle);
             case MembershipRequest.AddController(int id) -> addController(id);
             case MembershipRequest.RemoveController(int id) -> removeController(id);
@@ -124,7 +127,7 @@ final class MembershipControl {
         return changed;
     }
 
-    private ClusterMembership undrain(int id) throws FailureException {
+    private ClusterMembership undrain(int id, ControllerSettings settings) throws FailureException {
         requireBroker(id);
         ClusterMembership changed = goals.withState(id, BrokerState.ACTIVE);
         if (goals.isDecommissioning(id)) {
@@ -132,6 +135,13 @@ final class MembershipControl {
                     changed,
                     partition -> partition.currentBrokers().contains(id)
                             && !partition.target().contains(id));
+            if (settings.growsInternalTopics()) {
+                MetadataImage after = new ImageBuilder(image)
+                        .applyAll(records)
+                        .applyAll(List.of(MetadataRecords.membershipChanged(changed)))
+                        .image();
+                records.addAll(ReassignmentControl.growInternalTopics(after, Objects.requireNonNull(image.broker(id))));
+            }
         }
         return changed;
     }
@@ -286,7 +296,7 @@ final class MembershipControl {
 
     private boolean blocksDecommission(TopicImage topic) {
         return topic.partitions().stream()
-                .map(PartitionImage::brokers)
+                .flatMap(partition -> Stream.of(partition.brokers(), partition.currentBrokers()))
                 .anyMatch(brokers -> MovePlanner.blocksDecommission(image, brokers, brokers.size()));
     }
 

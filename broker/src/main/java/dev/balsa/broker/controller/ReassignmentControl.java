@@ -65,7 +65,9 @@ final class ReassignmentControl {
         if (image.fenced().containsAll(partition.replicas())) {
             throw ManualPlacement.invalid("a recovery has declared all former replicas lost; let the move complete");
         }
-        return retarget(image, topic, partition, partition.currentBrokers(), Resizing.PERMANENT);
+        List<Integer> origin = partition.currentBrokers();
+        MembershipControl.requireHosts(image, origin, origin.size());
+        return retarget(image, topic, partition, origin, Resizing.PERMANENT);
     }
 
     private static CommandDecision retarget(
@@ -104,18 +106,23 @@ final class ReassignmentControl {
         return topic.partitions().get(partition);
     }
 
-    /** Assigns a registering broker to every partition of an internal topic that has fewer than three replicas. */
+    /**
+     * Assigns a broker that registers, or whose decommission has been ended, to every partition of an internal topic
+     * that has fewer than three replicas, unless a decommission would then lack a host.
+     */
     static List<MetadataRecord> growInternalTopics(MetadataImage image, BrokerRegistration broker) {
         if (broker.controllerOnly() || image.membership().isDecommissioning(broker.id())) {
             return List.of();
         }
+        boolean addsHost = image.broker(broker.id()) == null;
         List<MetadataRecord> records = new ArrayList<>();
         for (PartitionAssignment assignment : image.partitions().values()) {
             List<Integer> brokers = new ArrayList<>(assignment.partition().brokers());
             if (TopicName.isInternal(assignment.topic())
                     && !image.membership().fixedSize().contains(assignment.topicId())
                     && brokers.size() < ControllerSettings.RECOMMENDED_REPLICATION_FACTOR
-                    && !brokers.contains(broker.id())) {
+                    && !brokers.contains(broker.id())
+                    && (addsHost || !MovePlanner.blocksDecommission(image, brokers, brokers.size() + 1))) {
                 brokers.add(broker.id());
                 records.add(MetadataRecords.reassignmentStarted(
                         assignment.partition().group(), brokers));

@@ -390,15 +390,21 @@ class MembershipControlTest {
                 assignments("t").stream().map(Set::copyOf).toList());
     }
 
-    @Test
-    void decommissionKeepsTheLowerReplicationFactorThatItNeeds() throws FailureException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void decommissionKeepsTheLowerReplicationFactorThatItNeeds(boolean haveMovesStarted) throws FailureException {
         addBrokers("", "", "", "");
         create("t", 4, 4);
         request(new MembershipRequest.ChangeReplicationFactor("t", 3, KEEP));
+        if (haveMovesStarted) {
+            advance();
+        }
         request(new MembershipRequest.Decommission(4, KEEP));
 
         assertRejected(
-                new MembershipRequest.ChangeReplicationFactor("t", 4, KEEP), ErrorReason.TOO_FEW_BROKERS, "undrain");
+                new MembershipRequest.ChangeReplicationFactor("t", 4, KEEP),
+                ErrorReason.TOO_FEW_BROKERS,
+                haveMovesStarted ? "start more brokers" : "undrain");
         request(new MembershipRequest.CancelMoves());
 
         settle(new Random(1));
@@ -420,6 +426,44 @@ class MembershipControlTest {
                 assertThrows(FailureException.class, () -> execute(toAll)).failure();
 
         assertEquals(ErrorReason.TOO_FEW_BROKERS, failure.reason());
+    }
+
+    @Test
+    void cancelledReassignmentLeavesAHostForTheReplicaOfADecommissionedBroker() throws FailureException {
+        addBrokers("", "", "", "");
+        create("t", 1, 4);
+        var resizing = ControllerCommand.Resizing.PERMANENT;
+        execute(new ControllerCommand.ReassignPartition("t", 0, List.of(1, 2, 4), false, resizing, false));
+        request(new MembershipRequest.Decommission(4, KEEP));
+
+        var cancel = new ControllerCommand.CancelReassignment("t", 0);
+        Failure failure =
+                assertThrows(FailureException.class, () -> execute(cancel)).failure();
+
+        assertEquals(ErrorReason.TOO_FEW_BROKERS, failure.reason());
+        settle(new Random(1));
+        assertTrue(image.isDecommissioned(4));
+    }
+
+    @Test
+    void internalTopicGrowsOnlyIfADecommissionKeepsAHost() throws FailureException {
+        addBrokers("", "", "", "");
+        execute(new ControllerCommand.CreateInternalTopic("__groups", 1, 0));
+        var resizing = ControllerCommand.Resizing.PERMANENT;
+        execute(new ControllerCommand.ReassignPartition("__groups", 0, List.of(1, 4), false, resizing, false));
+        settle(new Random(1));
+        request(new MembershipRequest.RemoveController(3));
+        metadataMembers.remove(3);
+        request(new MembershipRequest.Decommission(3, KEEP));
+        request(new MembershipRequest.Decommission(4, KEEP));
+
+        execute(new ControllerCommand.RegisterBroker(registration(2, 1, "")));
+        assertEquals(List.of(List.of(1, 4)), assignments("__groups"));
+
+        request(new MembershipRequest.Undrain(3));
+        settle(new Random(1));
+        assertTrue(image.isDecommissioned(4));
+        assertEquals(Set.of(1, 2, 3), Set.copyOf(assignments("__groups").getFirst()));
     }
 
     @Test
