@@ -64,7 +64,7 @@ class DistantBrokerTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {300, 600})
+    @ValueSource(ints = {300, 600, 900})
     void partitionMovesThereAndAwayUnderSteadyWrites(int roundTripMs) {
         cluster.via(1).createTopicOn("busy", List.of(1, 2, 3), Map.of());
         cluster.kill(DISTANT);

@@ -17,8 +17,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -64,6 +66,24 @@ class LostStateTest {
         cluster.start(3);
         assertCompleteAt(1);
         assertCompleteAt(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 500", "1, 700", "1, 900", "2, 500", "2, 900"})
+    void replicasAreRebuiltUnderSteadyWritesAlthoughTheThirdIsDistant(int incomplete, int roundTripMs)
+            throws IOException {
+        start(3, PLAIN);
+        cluster.kill(1, 2, 3);
+        loseState(IntStream.rangeClosed(1, incomplete).toArray());
+        cluster.start(1, 2);
+        var _ = cluster.flood("jobs", 1, 50, 10);
+        cluster.advance(Duration.ofSeconds(15));
+        assertTrue(problems().contains("broker 1 has lost the saved state"), this::problems);
+
+        List.of(1, 2).forEach(peer -> cluster.delay(3, peer, Duration.ofMillis(roundTripMs)));
+        cluster.broker(3).launch();
+
+        cluster.awaitHealthy();
     }
 
     @Test

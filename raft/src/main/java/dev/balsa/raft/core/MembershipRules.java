@@ -28,6 +28,9 @@ final class MembershipRules {
     void onRoundStart() {
         committedAtRound = state.commitIndex();
         if (state.tick() >= catchUpEndTick) {
+            for (PeerProgress peer : peers.members()) {
+                peer.setCompletedCatchUpIndex(hasReached(peer, catchUpIndex) ? catchUpIndex : 0);
+            }
             catchUpIndex = committedAtRound;
             catchUpEndTick = state.tick() + state.settings.electionTicksMin();
         }
@@ -43,10 +46,13 @@ final class MembershipRules {
 
     /**
      * Whether the peer is caught up, or has completed a catch-up round within an election timeout (Raft thesis, section
-     * 4.2.1). Under load, a peer whose round trip exceeds the heartbeat interval achieves only the latter.
+     * 4.2.1). Under load, a peer whose round trip exceeds the heartbeat interval achieves only the latter. The previous
+     * round counts too, or a periodic caller might always ask at the start of a round.
      */
     boolean keepsUp(PeerProgress peer) {
-        return isCaughtUp(peer) || (state.tick() < catchUpEndTick && hasReached(peer, catchUpIndex));
+        return isCaughtUp(peer)
+                || (state.tick() < catchUpEndTick
+                        && (hasReached(peer, catchUpIndex) || hasReached(peer, peer.completedCatchUpIndex())));
     }
 
     private boolean hasReached(PeerProgress peer, long commitIndex) {

@@ -81,6 +81,9 @@ final class PeerProgress {
     /** The latest heartbeat round when {@link #probeInFlight} was set. */
     private long probeRound;
 
+    /** The target of the previous catch-up round if the peer reached it in time, otherwise 0. */
+    private long completedCatchUpIndex;
+
     /** The tick of the peer's last message, initially the creation tick. Used for CheckQuorum and observer expiry. */
     private long contactTick;
 
@@ -442,6 +445,14 @@ final class PeerProgress {
     @Nullable
     SnapshotTransfer transfer() {
         return transfer;
+    }
+
+    long completedCatchUpIndex() {
+        return completedCatchUpIndex;
+    }
+
+    void setCompletedCatchUpIndex(long index) {
+        completedCatchUpIndex = index;
     }
 
     void onCaughtUp() {

@@ -89,13 +89,15 @@ class MembershipRulesTest {
         state.advance(1);
         assertFalse(rules.keepsUp(learner()), "the catch-up round is over");
         rules.onRoundStart();
-        assertFalse(rules.keepsUp(learner()), "the next one needs index 4");
+        assertTrue(rules.keepsUp(learner()), "it has completed the previous round");
 
         state.append(new Entry(5, 2, EntryKind.CONFIGURATION, MEMBERS.encode(), MEMBERS), out);
         state.advanceCommit(5, out);
+        state.advance(Replicas.SETTINGS.electionTicksMin());
+        learner().recordContact(state.tick());
         rules.onRoundStart();
         learner().advanceMatch(4);
-        assertTrue(rules.keepsUp(learner()));
+        assertFalse(rules.keepsUp(learner()), "it has reached index 4 too late");
     }
 
     @Test

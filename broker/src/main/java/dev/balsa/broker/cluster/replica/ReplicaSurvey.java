@@ -109,7 +109,7 @@ public record ReplicaSurvey(int brokerId, PeerCalls peers) {
             return false;
         }
         long followers = peers.stream()
-                .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER && peer.isCaughtUp())
+                .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER && peer.keepsUp())
                 .filter(peer -> peer.replica().brokerId() != brokerId)
                 .filter(peer -> peer.mayLead()
                         || (peer.hasUsableDisk() && peer.replica().brokerId() > brokerId))

@@ -74,7 +74,7 @@ public final class ReplicaRelease {
 
     /**
      * Counts only those fit to lead: the halted replica may have the only copy of what another has lost. If the leader
-     * is fit, it has that copy too, so a follower that is slow or yields the leadership also counts.
+     * is fit, it has that copy too, so a follower that is slow, distant or yields the leadership also counts.
      */
     private static long intactVoters(RaftGroup group, ReplicaId without) {
         RaftStatus status = group.status();
@@ -82,8 +82,10 @@ public final class ReplicaRelease {
         return (isIntactVoter ? 1 : 0)
                 + group.peers().stream()
                         .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)
-                        .filter(peer -> !peer.replica().equals(without) && peer.isCaughtUp())
-                        .filter(peer -> isIntactVoter ? peer.hasUsableDisk() : peer.mayLead())
+                        .filter(peer -> !peer.replica().equals(without))
+                        .filter(peer -> isIntactVoter
+                                ? peer.keepsUp() && peer.hasUsableDisk()
+                                : peer.isCaughtUp() && peer.mayLead())
                         .count();
     }
 

@@ -199,4 +199,14 @@ class ReleaseCallTest {
         disk = FULL;
         assertInstanceOf(Outcome.Rejected.class, release(new ReplicaId(4, new UUID(4, 4)), GROUP));
     }
+
+    @Test
+    void distantFollowerCountsOnlyBesideAHealthyLeader() {
+        var distant = new PeerStatus(
+                SECOND, PeerStatus.MemberType.VOTER, 7, 0, /* isCaughtUp= */ false, true, false, true, true, true);
+        peers = List.of(distant, intact(THIRD));
+        assertInstanceOf(Outcome.Released.class, release());
+        disk = FULL;
+        assertInstanceOf(Outcome.Rejected.class, release(new ReplicaId(4, new UUID(4, 4)), GROUP));
+    }
 }
