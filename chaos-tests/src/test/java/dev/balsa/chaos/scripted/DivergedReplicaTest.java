@@ -192,7 +192,7 @@ class DivergedReplicaTest {
         var failure =
                 assertThrows(InvariantViolation.class, () -> cluster.via(1).recover(2, 3));
         assertTrue(failure.getMessage().contains("stop the brokers that have the leader"), failure::getMessage);
-        assertTrue(failure.getMessage().contains("delete the file `diverged`"), failure::getMessage);
+        assertTrue(failure.getMessage().contains("`topics/TOPIC-PARTITION/diverged`"), failure::getMessage);
         // The metadata log does not wait for that partition.
         cluster.via(1).createTopicOn("other", List.of(1), Map.of());
 

@@ -144,8 +144,9 @@ final class RecoveryPlanner {
         }
         String reason = "its replicas on brokers " + brokerIds(replicas.stream()) + " have halted or diverged; to use"
                 + " a halted replica, restart its broker; to use a diverged one, stop the brokers that have the leader's"
-                + " version and declare them lost, then stop its broker, delete the file `diverged` in its directory,"
-                + " and start it; to do without such a replica, stop its broker and declare that lost";
+                + " version, stop its broker, delete the file `topics/TOPIC-PARTITION/diverged` in the data directory,"
+                + " start it, and repeat this command with the stopped brokers declared lost; to do without such a"
+                + " replica, stop its broker and declare that lost";
         return new LostGroup(
                 plan.partition(),
                 plan.lostVoters(),
