@@ -164,16 +164,14 @@ final class LastingOutage {
     }
 
     /**
-     * Whether the voter with the most complete log can be elected. A replica that has also received its own removal
-     * gives it no vote: a later configuration is then in effect.
+     * Whether any replica can be elected, including one whose removal is not committed. A replica with a longer log
+     * gives it no vote.
      */
-    private static boolean hasMajority(List<RaftStatus> running) {
+    static boolean hasMajority(List<RaftStatus> running) {
         return running.stream()
-                .filter(RaftStatus::isVoter)
-                .max(RedundancyOracle.BY_LOG)
-                .filter(candidate -> votes(candidate, running)
-                        > candidate.configuration().voters().size() / 2)
-                .isPresent();
+                .filter(RaftStatus::mayCampaign)
+                .anyMatch(candidate -> votes(candidate, running)
+                        > candidate.configuration().voters().size() / 2);
     }
 
     private static long votes(RaftStatus candidate, List<RaftStatus> running) {
