@@ -12,7 +12,6 @@ import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.history.WorkloadProgress;
-import dev.balsa.chaos.plan.FaultKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -202,7 +201,7 @@ final class HistoryIndex {
             faultCount++;
             injectedFaults.add(fault.id());
             faultsByName.merge(fault.name(), 1, Integer::sum);
-            if (firstFaultLine == 0 && !fault.name().equals(FaultKind.BOOTSTRAP_CRASH.text())) {
+            if (firstFaultLine == 0 && fault.disturbsWorkloads()) {
                 firstFaultLine = line.number();
             }
         }

@@ -108,6 +108,11 @@ public sealed interface HistoryEvent {
             int bracket = fault.indexOf('(');
             return bracket < 0 ? fault : fault.substring(0, bracket);
         }
+
+        /** Whether a fault begins that the workloads can notice. A bootstrap crash precedes them. */
+        public boolean disturbsWorkloads() {
+            return phase == FaultPhase.BEGIN && !name().equals("bootstrap-crash");
+        }
     }
 
     /** A broker leads a partition in this term. Partition {@code @metadata} is the controller quorum. */

@@ -41,7 +41,7 @@ public final class WorkloadProgress {
             joined(process, load);
         } else if (event instanceof HistoryEvent.Succeeded) {
             succeeded(event.process(), hasObservedFault);
-        } else if (event instanceof HistoryEvent.Fault) {
+        } else if (event instanceof HistoryEvent.Fault fault && fault.disturbsWorkloads()) {
             hasObservedFault = true;
         }
     }

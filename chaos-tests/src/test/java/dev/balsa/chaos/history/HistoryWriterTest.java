@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.plan.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +51,27 @@ class HistoryWriterTest {
             }
             assertTrue(writer.hasEnoughSuccesses());
         }
+    }
+
+    @Test
+    void successesAfterABootstrapCrashDoNotCountAsSuccessesAfterAFault() throws IOException {
+        Request request = new Request.Admin("move");
+        try (HistoryWriter writer = HistoryWriter.create(directory.resolve("history.jsonl"), HEADER, () -> 0)) {
+            writer.event(begin(FaultKind.BOOTSTRAP_CRASH));
+            writer.event(new HistoryEvent.Joined(1, "admin"));
+            for (int i = 0; i < 10; i++) {
+                writer.succeeded(1, writer.invoked(1, request), request, new Response.Done());
+            }
+            writer.event(begin(FaultKind.KILL));
+            assertFalse(writer.hasEnoughSuccesses());
+
+            writer.succeeded(1, writer.invoked(1, request), request, new Response.Done());
+            assertTrue(writer.hasEnoughSuccesses());
+        }
+    }
+
+    private static HistoryEvent begin(FaultKind kind) {
+        return new HistoryEvent.Fault(1, HistoryEvent.FaultPhase.BEGIN, kind.text(), "", List.of(1));
     }
 
     @Test
