@@ -38,6 +38,13 @@ final class KafkaProgress {
         }
     }
 
+    /** Returns the partitions on which {@link #await} still needs this activity to succeed. */
+    synchronized List<TopicPartition> awaited(Activity activity) {
+        return partitions.stream()
+                .filter(partition -> pending.contains(describe(activity, partition.toString())))
+                .toList();
+    }
+
     /**
      * Waits until every activity has succeeded once more on every partition.
      *

@@ -55,8 +55,12 @@ final class KafkaTransactor implements Client {
         context.history().event(new HistoryEvent.Began(process, number, id, TransactionLoad.TIMEOUT_MS));
         producer.beginTransaction();
         List<String> written = new ArrayList<>();
+        // At a low rate, random choices can miss a partition for minutes, which would be reported as a stuck client.
+        var awaited = clients.progress().awaited(Activity.COMMITTED_TRANSACTION);
         for (int round = random.between(1, 3); round > 0; round--) {
-            for (var partition : context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)) {
+            var partitions =
+                    awaited.isEmpty() ? context.somePartitions(random, TransactionLoad.MAX_PARTITIONS) : awaited;
+            for (var partition : partitions) {
                 sends.add(clients.send(process, producer, partition, AckLevel.ALL, number));
                 written.add(partition.toString());
             }
@@ -64,7 +68,7 @@ final class KafkaTransactor implements Client {
                 producer.flush();
             }
         }
-        boolean commits = !random.chance(ABORT_CHANCE);
+        boolean commits = !awaited.isEmpty() || !random.chance(ABORT_CHANCE);
         record(
                 new Request.EndTransaction(number, commits),
                 commits ? producer::commitTransaction : producer::abortTransaction);

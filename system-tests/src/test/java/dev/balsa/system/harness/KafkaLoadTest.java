@@ -80,4 +80,26 @@ class KafkaLoadTest {
                     () -> anomaly.text() + " was not checked");
         }
     }
+
+    /** Twelve transactions fit into the wait for progress, and random ones would miss some of these partitions. */
+    @Test
+    void lowestRateIsNotMistakenForAStuckClient() throws Exception {
+        Requirement.lab(HOME);
+        RunOptions options = new RunOptions(
+                "kafka",
+                LabSettings.of(HOME.resolve("cluster"), 1, NETWORK).shortLived(),
+                PlanText.parse(List.of("balsa-plan 1", "duration 1000ms")),
+                Set.of(LoadKind.KAFKA),
+                "",
+                /* partitions= */ 16,
+                /* sendsPerSecond= */ 0.5,
+                0,
+                new HistoryHeader.MinimumActivity(100, 0));
+        Path history = HOME.resolve("history.jsonl");
+        new ChaosRun(options, System.out::println).run(history);
+
+        CheckResult result = HistoryChecker.check(HistoryFile.open(history));
+        assertEquals(List.of(), result.found());
+        assertEquals(List.of(), result.voidReasons());
+    }
 }
