@@ -122,6 +122,15 @@ final class PreCandidateRole implements RoleState {
         }
     }
 
+    /**
+     * Breaks the tie with a rival whose removal is not committed. That rival receives no pre-vote request, so it cannot
+     * yield. With the same log it has the same voters, and this replica needs fewer of their votes.
+     */
+    boolean precedes(ReplicaId rival, RaftMessage.PreVoteRequest other) {
+        List<ReplicaId> voters = state.configuration().voters();
+        return other.equals(request) && voters.size() <= 3 && state.isVoter() && !voters.contains(rival);
+    }
+
     /** Also counts pre-votes from voters in a lower term, which may be needed for a majority. */
     RoleState onPreVoteResponse(ReplicaId from, long logId, int proposedTerm, boolean granted, Effects out) {
         if (proposedTerm != state.term() + 1) {

@@ -304,7 +304,8 @@ public final class RaftCore {
         }
         return switch (message) {
             case RaftMessage.PreVoteRequest request -> {
-                boolean granted = VoteHandler.handlePreVote(state, from, request, out);
+                boolean hasPrecedence = role instanceof PreCandidateRole own && own.precedes(from, request);
+                boolean granted = VoteHandler.handlePreVote(state, from, request, hasPrecedence, out);
                 if (granted && role instanceof PreCandidateRole preCandidate) {
                     preCandidate.onPreVoteGranted(from, request.proposedTerm());
                 } else if (role instanceof LeaderRole leaderRole) {

@@ -14,13 +14,16 @@ final class VoteHandler {
     /**
      * Changes no term, timer or leader contact. Otherwise pre-votes could prevent an election.
      *
+     * @param hasPrecedence whether this replica's own campaign goes first
      * @return whether the pre-vote was granted
      */
-    static boolean handlePreVote(GroupState state, ReplicaId from, RaftMessage.PreVoteRequest request, Effects out) {
+    static boolean handlePreVote(
+            GroupState state, ReplicaId from, RaftMessage.PreVoteRequest request, boolean hasPrecedence, Effects out) {
         boolean granted = false;
         if (state.isStickyAgainst(from)) {
             out.mark("pre-vote-rejected-leader-alive");
-
+        } else if (hasPrecedence) {
+            out.mark("pre-vote-of-removed-rival-rejected");
         } else {
             granted = request.proposedTerm() > state.term()
                     && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
