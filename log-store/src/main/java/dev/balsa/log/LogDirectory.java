@@ -83,5 +83,8 @@ public interface LogDirectory {
     /** Returns the distinct voter sets that the logs had when the store was opened. */
     Set<List<ReplicaId>> recoveredVoters();
 
+    /** Returns those of {@link #recoveredVoters} that the metadata log had; empty if it is in another directory. */
+    Set<List<ReplicaId>> recoveredControllerVoters();
+
     RecoveryReport recoveryReport();
 }

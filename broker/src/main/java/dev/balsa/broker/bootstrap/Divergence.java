@@ -6,7 +6,6 @@ import dev.balsa.raft.ReplicaId;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -17,49 +16,48 @@ import java.util.stream.Stream;
  * entries and Raft cannot find the conflict. The possibility of such a majority therefore counts as divergence.
  *
  * @param groups the voters of each such group
+ * @param includesMetadataLog whether the metadata log is one of them
  * @param branchSize the restored directory and its partners
  */
-record Divergence(List<List<ReplicaId>> groups, int branchSize) {
+record Divergence(List<List<ReplicaId>> groups, boolean includesMetadataLog, int branchSize) {
     /**
      * Considers all partitions and not only the local ones, so that every witness reaches the same result.
      *
      * @param restored an incarnation, as are the partners
-     * @param local the voters of every Raft group that has a log on the witness
      */
-    static Divergence of(
-            String restored, Set<String> partners, Collection<List<ReplicaId>> local, MetadataImage image) {
-        if (partners.isEmpty()) {
-            return new Divergence(List.of(), 1);
-        }
-        Stream<List<ReplicaId>> sharedWithOthers = image.partitions().values().stream()
-                .map(PartitionAssignment::partition)
-                .flatMap(partition -> Stream.of(partition.replicas(), image.targetReplicas(partition)))
-                .filter(voters -> hasVoterOutsideBranch(voters, partners));
-        return new Divergence(
-                Stream.concat(local.stream(), sharedWithOthers)
-                        .filter(voters ->
-                                count(voters, Set.of(restored)) == 1 && 1 + count(voters, partners) > voters.size() / 2)
-                        .distinct()
-                        .toList(),
-                1 + partners.size());
+    static Divergence of(String restored, Set<String> partners, RollbackDetector.Host witness) {
+        return of(restored, partners, witness.voterSets().stream(), witness);
     }
 
     /**
      * As a partner sees it. A partition whose voters are all in the branch does not count, since the partner may have
      * its last copy. The metadata log always counts: the restored node may once have been its only voter.
-     *
-     * @param local the voters of every Raft group that has a log on the partner
      */
-    static Divergence ofPartner(
-            String restored,
-            Set<String> partners,
-            Collection<List<ReplicaId>> local,
-            Set<Integer> controllers,
-            MetadataImage image) {
-        List<List<ReplicaId>> counted = local.stream()
-                .filter(voters -> hasVoterOutsideBranch(voters, partners) || isOn(voters, controllers))
+    static Divergence ofPartner(String restored, Set<String> partners, RollbackDetector.Host partner) {
+        return of(
+                restored,
+                partners,
+                partner.voterSets().stream().filter(voters -> hasVoterOutsideBranch(voters, partners)),
+                partner);
+    }
+
+    private static Divergence of(
+            String restored, Set<String> partners, Stream<List<ReplicaId>> local, RollbackDetector.Host host) {
+        if (partners.isEmpty()) {
+            return new Divergence(List.of(), false, 1);
+        }
+        MetadataImage image = host.image();
+        Collection<List<ReplicaId>> controllers = host.controllerVoterSets();
+        Stream<List<ReplicaId>> sharedWithOthers = image.partitions().values().stream()
+                .map(PartitionAssignment::partition)
+                .flatMap(partition -> Stream.of(partition.replicas(), image.targetReplicas(partition)))
+                .filter(voters -> hasVoterOutsideBranch(voters, partners));
+        List<List<ReplicaId>> groups = Stream.concat(controllers.stream(), Stream.concat(local, sharedWithOthers))
+                .filter(voters ->
+                        count(voters, Set.of(restored)) == 1 && 1 + count(voters, partners) > voters.size() / 2)
+                .distinct()
                 .toList();
-        return of(restored, partners, counted, image);
+        return new Divergence(groups, controllers.stream().anyMatch(groups::contains), 1 + partners.size());
     }
 
     /**
@@ -72,15 +70,8 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
     /**
      * Returns whether a directory that has heard from the branch may hold its entries. Every node has the metadata log.
      */
-    boolean affects(String incarnation, Set<Integer> controllers) {
-        return groups.stream().anyMatch(voters -> count(voters, Set.of(incarnation)) > 0 || isOn(voters, controllers));
-    }
-
-    private static boolean isOn(List<ReplicaId> voters, Set<Integer> nodeIds) {
-        return voters.stream()
-                .map(ReplicaId::brokerId)
-                .collect(Collectors.toSet())
-                .equals(nodeIds);
+    boolean affects(String incarnation) {
+        return includesMetadataLog || groups.stream().anyMatch(voters -> count(voters, Set.of(incarnation)) > 0);
     }
 
     /** Assumes that the restored directory is one of the voters. */

@@ -55,6 +55,12 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         /** Returns the voters of every Raft group that has a log on this node. */
         Collection<List<ReplicaId>> voterSets();
 
+        /**
+         * Returns those of {@link #voterSets} that belong to the metadata log. While the controllers change, they
+         * differ from the controllers that the metadata names.
+         */
+        Collection<List<ReplicaId>> controllerVoterSets();
+
         /** Returns the latest metadata that this node has. */
         MetadataImage image();
 
@@ -454,7 +460,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (relation instanceof LineageRelation.Continues) {
             store.remember(lineage);
         } else if (relation instanceof LineageRelation.Forked fork && fork.later()) {
-            return onRollbackOf(lineage, fork).affects(peer.getIncarnation(), controllers());
+            return onRollbackOf(lineage, fork).affects(peer.getIncarnation());
         }
         return false;
     }
@@ -479,8 +485,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
-        Divergence divergence =
-                Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+        Divergence divergence = Divergence.of(restored.getIncarnation(), fork.partners(), host);
         if (divergence.branchPrevails(targets().size() + 1)) {
             evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
         }
@@ -488,16 +493,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     }
 
     private boolean hasDivergedWith(DirectoryLineage restored, LineageRelation.Forked fork) {
-        Set<Integer> controllers = controllers();
-        return Divergence.ofPartner(
-                        restored.getIncarnation(), fork.partners(), host.voterSets(), controllers, host.image())
-                .affects(self.getIncarnation(), controllers);
-    }
-
-    private Set<Integer> controllers() {
-        return Set.copyOf(host.image()
-                .membership()
-                .controllersOr(List.copyOf(self.getVotersMap().keySet())));
+        return Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host)
+                .affects(self.getIncarnation());
     }
 
     /**

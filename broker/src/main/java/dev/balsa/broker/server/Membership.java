@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -183,7 +184,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         }
         Stream<UUID> registered =
                 Optional.ofNullable(image().brokers().get(nodeId)).map(BrokerRegistration::incarnation).stream();
-        Stream<UUID> voting = recoveredVoters()
+        Stream<UUID> voting = recoveredVoters(LogDirectory::recoveredVoters)
                 .flatMap(List::stream)
                 .filter(voter -> voter.brokerId() == nodeId)
                 .map(ReplicaId::incarnation);
@@ -191,11 +192,11 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     }
 
     /** Until the broker is ready, the stored image may be older than the logs. Empty afterwards. */
-    private Stream<List<ReplicaId>> recoveredVoters() {
+    private Stream<List<ReplicaId>> recoveredVoters(Function<LogDirectory, Set<List<ReplicaId>>> select) {
         Broker running = broker;
         return running != null && running.isReady()
                 ? Stream.empty()
-                : storage.logs().directories().stream().flatMap(store -> store.recoveredVoters().stream());
+                : storage.logs().directories().stream().map(select).flatMap(Set::stream);
     }
 
     RollbackDetector detector() {
@@ -221,7 +222,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     @Override
     public Collection<List<ReplicaId>> voterSets() {
         Set<List<ReplicaId>> sets = new LinkedHashSet<>();
-        recoveredVoters().forEach(sets::add);
+        recoveredVoters(LogDirectory::recoveredVoters).forEach(sets::add);
         Broker running = broker;
         if (running != null) {
             MetadataImage image = running.image();
@@ -235,6 +236,14 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     });
         }
         return sets;
+    }
+
+    @Override
+    public Collection<List<ReplicaId>> controllerVoterSets() {
+        return Stream.concat(
+                        recoveredVoters(LogDirectory::recoveredControllerVoters),
+                        Stream.ofNullable(broker).map(Broker::controllerVoters))
+                .toList();
     }
 
     @Override

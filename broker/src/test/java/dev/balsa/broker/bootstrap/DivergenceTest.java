@@ -85,6 +85,24 @@ class DivergenceTest {
     }
 
     @Test
+    void partnerIsQuarantinedIfTheOnlyControllerWasCopiedWhileAnotherWasBeingAdded() throws IOException {
+        restoreWithPartners(List.of(List.of(1, 3), List.of(2, 4, 5), List.of(3, 4, 5)), 2);
+        for (int member = 1; member <= 2; member++) {
+            nodes[member].groups = List.of(List.of(1), List.of(2, 4, 5), List.of(3, 4, 5));
+        }
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void witnessRejectsAnObserverOfTheBranchWhileTheControllersChange() throws IOException {
+        restoreWithPartners(List.of(List.of(1, 3), List.of(2, 4, 5), List.of(3, 4, 5)), 2);
+        nodes[4].groups = List.of(List.of(1), List.of(2, 4, 5), List.of(3, 4, 5));
+        NodeState response = nodes[4].detector.onRequest(nodes[2].detector.request(4));
+        assertEquals(List.of(nodes[1].id.incarnation().toString()), response.getAbandonedBranchesList());
+    }
+
+    @Test
     void partnerKeepsItsDataWhenItLaterJoinsAGroupOfTheRestoredNode() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4)), 2);
         connectAll();

@@ -49,7 +49,7 @@ final class TestNode implements RollbackDetector.Host {
     final RollbackDetector detector;
     long journalPosition;
 
-    /** The voters of each Raft group as this process knows them. */
+    /** The voters of each Raft group as this process knows them, beginning with the metadata log. */
     List<List<Integer>> groups;
 
     private TestNode(Cluster cluster, ReplicaId id, String host, LineageState stored, long recoveredPosition)
@@ -133,6 +133,11 @@ final class TestNode implements RollbackDetector.Host {
         return groups.stream()
                 .map(voters -> voters.stream().map(node -> directory(node, 0)).toList())
                 .toList();
+    }
+
+    @Override
+    public Collection<List<ReplicaId>> controllerVoterSets() {
+        return voterSets().stream().limit(1).toList();
     }
 
     @Override

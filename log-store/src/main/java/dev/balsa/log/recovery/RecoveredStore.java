@@ -10,6 +10,7 @@ import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecovery;
 import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.segment.SegmentPool;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.RecoveredLog;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 
 /** The components of a recovered data directory, from which a store is built. */
 public record RecoveredStore(
@@ -88,10 +90,13 @@ public record RecoveredStore(
         }
     }
 
-    /** The distinct voter sets of the recovered logs. */
-    public Set<List<ReplicaId>> voters() {
+    /** The distinct voter sets of the selected logs. */
+    public Set<List<ReplicaId>> voters(Predicate<RaftGroupId> isSelected) {
         Set<List<ReplicaId>> voters = new LinkedHashSet<>();
         for (Group recovered : groups) {
+            if (!isSelected.test(recovered.replay().descriptor().group())) {
+                continue;
+            }
             var changes = recovered.log().configurations();
             // The last change may be uncommitted, so the configuration before it counts too.
             if (changes.size() < 2) {

@@ -102,6 +102,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private final ReplicaRegistry replicas;
     private final List<GroupLog> recoveredGroups;
     private final Set<List<ReplicaId>> recoveredVoters;
+    private final Set<List<ReplicaId>> recoveredControllerVoters;
     private final LongAdder tailBytes;
     private final GroupCommit commit;
     private final SegmentWriter segmentWriter;
@@ -140,7 +141,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         this.recoveredPosition = journal.position();
         this.report = opened.report();
         this.tailBytes = opened.tailBytes();
-        this.recoveredVoters = opened.voters();
+        this.recoveredVoters = opened.voters(_ -> true);
+        this.recoveredControllerVoters = opened.voters(RaftGroupId.METADATA::equals);
         this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
         this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2, this::unstoredBytes);
         this.journalFileBytes = settings.journalFileBytes();
@@ -598,6 +600,11 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     @Override
     public Set<List<ReplicaId>> recoveredVoters() {
         return recoveredVoters;
+    }
+
+    @Override
+    public Set<List<ReplicaId>> recoveredControllerVoters() {
+        return recoveredControllerVoters;
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.balsa.raft.ReplicaId;
  * @param matchIndex the highest index known to be durable on the peer; 0 until it responds in this term
  * @param ticksSinceContact ticks since its last message in this term
  * @param isCaughtUp it has the entries committed at the last heartbeat
- * @param keepsUp it is caught up, or lags by less than an election timeout, as required to promote a learner
+ * @param keepsUp it is caught up, or has completed this catch-up round or the last, as required to promote a learner
  * @param isInstallingSnapshot the leader is sending it a snapshot
  * @param isReplicating its log is known to match the leader's, so the leader neither probes it nor sends it a snapshot
  * @param mayLead its disk is neither full, corrupt nor slow

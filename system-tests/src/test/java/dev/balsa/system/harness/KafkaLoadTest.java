@@ -87,7 +87,7 @@ class KafkaLoadTest {
         Requirement.lab(HOME);
         RunOptions options = new RunOptions(
                 "kafka",
-                LabSettings.of(HOME.resolve("cluster"), 1, NETWORK).shortLived(),
+                LabSettings.of(HOME.resolve("low-rate-cluster"), 1, NETWORK).shortLived(),
                 PlanText.parse(List.of("balsa-plan 1", "duration 1000ms")),
                 Set.of(LoadKind.KAFKA),
                 "",
@@ -95,7 +95,7 @@ class KafkaLoadTest {
                 /* sendsPerSecond= */ 0.5,
                 0,
                 new HistoryHeader.MinimumActivity(100, 0));
-        Path history = HOME.resolve("history.jsonl");
+        Path history = HOME.resolve("low-rate-history.jsonl");
         new ChaosRun(options, System.out::println).run(history);
 
         CheckResult result = HistoryChecker.check(HistoryFile.open(history));

@@ -34,7 +34,7 @@ final class ReassignmentPlanner {
     /**
      * @param target must not be empty
      * @param self the leader
-     * @param isCaughtUp whether a peer is responsive and lags by less than an election timeout
+     * @param isCaughtUp whether a peer is responsive and lags by less than two election timeouts
      */
     static Step next(Configuration current, List<ReplicaId> target, ReplicaId self, Predicate<ReplicaId> isCaughtUp) {
         for (ReplicaId voter : current.voters()) {
