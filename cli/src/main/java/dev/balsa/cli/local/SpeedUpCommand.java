@@ -83,6 +83,8 @@ public final class SpeedUpCommand implements Callable<Integer> {
                         BROKERS, firstPort, Map.of("journal.file.bytes", "4MiB", "journal.files", "4"), false, false));
         try {
             List<String> command = new ArrayList<>(JvmCommandLine.CLI.recording(cliCache));
+            // Hundreds of warnings about skipped classes would bury the cause of a failure.
+            command.add(1, "-Xlog:aot=error");
             command.addAll(List.of("server", "rehearse", directory.toString(), serverCache.toString()));
             ProcessBuilder training = new ProcessBuilder(command)
                     .redirectErrorStream(true)
