@@ -56,39 +56,36 @@
     <!-- JUnit tags that Surefire skips, except in the profile "full". CONTRIBUTING.md says which tests have them. -->
     <excludedGroups>system,full</excludedGroups>
 
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <aws.version>2.59.7</aws.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <aws.version>2.61.10</aws.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The generator is older than grpc.version; its output is compatible with that runtime. -->
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <!-- The version that gRPC and protobuf depend on. -->
-    <gson.version>2.14.0</gson.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <hppc.version>0.10.0</hppc.version>
-    <jetty.version>12.1.13</jetty.version>
+    <hppc.version>0.13.0</hppc.version>
+    <jetty.version>12.1.16</jetty.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jte.version>3.2.5</jte.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
-    <logback.version>1.6.6</logback.version>
-    <lz4.version>1.13.0</lz4.version>
-    <nats.version>2.26.4</nats.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <nimbus.version>10.10</nimbus.version>
+    <logback.version>1.6.10</logback.version>
+    <lz4.version>1.17.1</lz4.version>
+    <nats.version>2.27.0</nats.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <nimbus.version>10.11.1</nimbus.version>
     <palantir.version>2.103.0</palantir.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.4.3</prometheus.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <re2j.version>1.8</re2j.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <re2j.version>1.9</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <uplot.version>1.6.30</uplot.version>
-    <zstd.version>1.5.7-28</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
   </properties>
 
   <dependencyManagement>
@@ -432,12 +429,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -447,17 +444,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.3</version>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-toolchains-plugin</artifactId>
-          <version>3.3.0</version>
+          <version>3.8.0</version>
         </plugin>
 
         <plugin>
@@ -465,7 +457,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, so that javac is the toolchain's and takes JVM options. -->
+            <!-- Forked, so that javac takes JVM options. -->
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -499,7 +491,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <forkCount>${balsa.test.forks}</forkCount>
             <reuseForks>true</reuseForks>
@@ -514,17 +506,17 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protobuf.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
-                <version>${grpc.generator.version}</version>
+                <version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
         </plugin>
 
@@ -548,11 +540,10 @@
           </executions>
         </plugin>
 
-        <!-- The formatter parses with the JVM that runs Maven, so its goals need JAVA_HOME to be a JDK 25. -->
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -581,30 +572,14 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.6,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
-                  <message>Run Maven on Java 17 or newer and have a JDK 25 or newer installed: compiler and tests use it through the toolchain. If it is not found by itself, set JAVA_HOME to it or name it in a toolchains file.</message>
+                  <version>[25,)</version>
+                  <message>Balsa needs JDK 25 or newer. Install one, and set JAVA_HOME to it.</message>
                 </requireJavaVersion>
                 <banDuplicatePomDependencyVersions/>
               </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Not marked thread-safe, and .mvn/jvm.config hides that warning: the root project, built alone, fills the plugin's cache. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>jdk-25</id>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[25,)</version>
             </configuration>
           </execution>
         </executions>
@@ -724,7 +699,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>

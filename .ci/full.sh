@@ -203,8 +203,8 @@ part_packages() {
 
 part_release() {
   require_test_kit
-  require_debian runc:runc podman:podman /usr/lib/podman/netavark:netavark ip:iproute2 /usr/bin/npm:npm \
-    /usr/share/doc/python3-venv:python3-venv
+  require_debian runc:runc podman:podman /usr/lib/podman/netavark:netavark ip:iproute2 \
+    /usr/share/doc/python3-venv:python3-venv /usr/share/doc/libatomic1:libatomic1
   require_conda helm:kubernetes-helm=4.2.0
   system-tests/release/check
 }

@@ -3,6 +3,7 @@
 
 python_packages=/usr/lib/python3/dist-packages
 required_java=25
+required_node=26
 
 is_required_jdk() {
   [[ -x "$1/bin/javac" ]] && "$1/bin/javac" -version 2>&1 | grep -q "^javac ${required_java}\b"
@@ -74,9 +75,14 @@ require_unpacked() {
 # Takes pairs of a command and its conda-forge package, for programs that Debian lacks or has in too old a version.
 require_conda() {
   ! hash "${@%%:*}" 2>/dev/null || return 0
-  command -v micromamba >/dev/null || { echo "error: this step needs micromamba, or on the PATH: ${*%%:*}" >&2; return 1; }
-  local directory=$tools/conda-$BASHPID
-  micromamba create -q -y -p "$directory" -c conda-forge "${@#*:}"
+  install_conda "${@#*:}"
+}
+
+# Takes conda-forge packages, and puts their commands first on the PATH.
+install_conda() {
+  command -v micromamba >/dev/null || { echo "error: this step needs micromamba, or on the PATH: $*" >&2; return 1; }
+  local directory=$tools/conda-$BASHPID-${1%%=*}
+  micromamba create -q -y -p "$directory" -c conda-forge "$@"
   PATH=$directory/bin:$PATH
 }
 
@@ -100,7 +106,9 @@ require_postgresql() {
 }
 
 require_node() {
-  require_debian node:nodejs npm:npm
+  local version
+  if version=$(node --version 2>/dev/null) && version=${version#v} && ((${version%%.*} >= required_node)); then return 0; fi
+  install_conda "nodejs=$required_node"
 }
 
 # What the Python and TypeScript clients need to build and run.

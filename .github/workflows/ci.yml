@@ -55,7 +55,7 @@ jobs:
     steps:
       - run: |
           apt-get update -qq
-          apt-get install -y -qq bzip2 ca-certificates curl git maven procps python3
+          apt-get install -y -qq bzip2 ca-certificates curl git procps python3
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -63,9 +63,12 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -93,6 +96,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: actions/setup-python@v6
         with:
           python-version: "3.13"

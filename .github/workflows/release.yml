@@ -26,9 +26,12 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq protobuf-compiler python3-pip python3-setuptools python3-wheel
       - run: deploy/release "$VERSION" --output "$RUNNER_TEMP/release"
       - uses: actions/upload-artifact@v4

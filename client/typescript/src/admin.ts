@@ -380,6 +380,6 @@ async function allPages<Page extends { nextPageToken: string }>(
   read: (token: string) => Promise<Page>,
 ): Promise<Page[]> {
   const pages = [await read('')];
-  for (let token; (token = pages.at(-1)!.nextPageToken); ) pages.push(await read(token));
+  for (let token; (token = pages.at(-1)!.nextPageToken);) pages.push(await read(token));
   return pages;
 }

@@ -157,7 +157,7 @@ export class Fetcher {
       if (state.paused) continue;
       if (records.length === maxRecords || (state.error && records.length > 0)) break;
       throwPending(state);
-      for (let record; records.length < maxRecords && (record = state.take()); ) records.push(record);
+      for (let record; records.length < maxRecords && (record = state.take());) records.push(record);
       if (!state.hasRecords) this.#ready.delete(state);
     }
     return records;

@@ -98,7 +98,7 @@ export class Membership {
 
   async #run(): Promise<void> {
     const subject = `group ${this.#coordinator.name}`;
-    for (let failures = 0; !this.ended; ) {
+    for (let failures = 0; !this.ended;) {
       if (this.#host.idleMs() > this.settings.rebalanceTimeoutMs) return this.leave('maxPollIntervalMs was exceeded');
       const { signal } = (this.#heartbeat = new AbortController());
       const waitMs = this.#waitMs(failures);

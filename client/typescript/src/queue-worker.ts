@@ -87,7 +87,7 @@ export class QueueWorker {
 
   async #receive(): Promise<void> {
     const { signal } = this.#stopping;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       if (this.#records.demand === 0) {
         await this.#nextChange(signal);
         continue;

@@ -214,7 +214,7 @@ export class Transport {
   ): Promise<BrokerLink> {
     const state = (link: BrokerLink) => link.state(DIRECTIONS[method]);
     const mayPrefer = preferred && (!this.#singleAddress || this.#bootstrap.includes(preferred));
-    for (const graceEndsAt = Math.min(deadline, now() + CONNECT_GRACE_MS); ; ) {
+    for (const graceEndsAt = Math.min(deadline, now() + CONNECT_GRACE_MS); ;) {
       this.#checkOpen(signal);
       const first = mayPrefer ? this.#link(preferred) : undefined;
       if (first && !first.hasTimedOut && state(first) === 'ready') return first;

@@ -46,7 +46,7 @@ function errorInfoMetadata(rpcStatus: Uint8Array): Record<string, string> {
 
 function fields(message: Uint8Array, number: number): Uint8Array[] {
   const values = [];
-  for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(message); reader.pos < reader.len;) {
     const [field, type] = reader.tag();
     if (field === number && type === WireType.LengthDelimited) values.push(reader.bytes());
     else reader.skip(type, field);

@@ -142,7 +142,7 @@ export class Network {
     const active = sockets.filter((socket) => socket[direction].length > 0);
     for (const socket of active) {
       const queue = socket[direction];
-      for (let share = (this.bytesPerSecond * STEP_MS) / 1_000 / active.length; share > 0 && queue[0]; ) {
+      for (let share = (this.bytesPerSecond * STEP_MS) / 1_000 / active.length; share > 0 && queue[0];) {
         const transfer = queue[0];
         const bytes = Math.min(share, transfer.bytes);
         transfer.onStart?.();

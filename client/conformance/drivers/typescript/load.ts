@@ -35,7 +35,7 @@ async function consume(): Promise<void> {
   const consumer = new Consumer({ bootstrapServers, groupId, autoCommit: false, autoOffsetReset: 'earliest' });
   await consumer.subscribe([topic], { onRevoked: reportLoss, onLost: reportLoss });
   for (;;) {
-    for (const start = performance.now(); performance.now() - start < 1000; ) {
+    for (const start = performance.now(); performance.now() - start < 1000;) {
       (await consumer.poll(200)).forEach(report);
     }
     await consumer.commit().then(
