@@ -72,7 +72,7 @@
     <kafka.version>4.4.0</kafka.version>
     <logback.version>1.6.10</logback.version>
     <lz4.version>1.17.1</lz4.version>
-    <nats.version>2.27.0</nats.version>
+    <nats.version>2.26.4</nats.version>
     <nullaway.version>0.14.4</nullaway.version>
     <nimbus.version>10.11.1</nimbus.version>
     <palantir.version>2.103.0</palantir.version>

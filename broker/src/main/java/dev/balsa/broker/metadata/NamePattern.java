@@ -49,7 +49,7 @@ public final class NamePattern {
                 Pattern.compile("([a-z0-9.\\]]?)\\{(?:\\d+,)?(\\d+),?\\}").matcher(pattern);
         while (repetition.find()) {
             double count = Math.max(1, Double.parseDouble(repetition.group(2)));
-            if (repetition.group(1).isEmpty()) {
+            if (repetition.start(1) == repetition.end(1)) {
                 factor *= count;
             } else {
                 size += count;

@@ -249,21 +249,25 @@ public final class BackupOperator extends ScriptedClient {
                     .filter(each -> each.getJobId().equals(started.getJobId()))
                     .findFirst()
                     .orElse(started);
-            if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
-                complete.accept(job);
-            } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL) {
-                load.coverage.count(Coverage.Event.PARTIAL_JOBS);
-                if (isLastRound) {
-                    load.report(job.getBackupId(), "job", List.of("is partial without a fault: " + job.getLostList()));
+            switch (job.getState()) {
+                case BACKUP_JOB_STATE_COMPLETE -> complete.accept(job);
+                case BACKUP_JOB_STATE_PARTIAL -> {
+                    load.coverage.count(Coverage.Event.PARTIAL_JOBS);
+                    if (isLastRound) {
+                        load.report(
+                                job.getBackupId(), "job", List.of("is partial without a fault: " + job.getLostList()));
+                    }
+                    complete.accept(job);
                 }
-                complete.accept(job);
-            } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
-                load.coverage.count(Coverage.Event.JOBS_FAILED);
-                context.history().event(new HistoryEvent.Note(job.getKind() + " failed: " + job.getError(), null));
-                if (isLastRound) {
-                    load.report(job.getBackupId(), "job", List.of("failed without a fault: " + job.getError()));
+                case BACKUP_JOB_STATE_FAILED -> {
+                    load.coverage.count(Coverage.Event.JOBS_FAILED);
+                    context.history().event(new HistoryEvent.Note(job.getKind() + " failed: " + job.getError(), null));
+                    if (isLastRound) {
+                        load.report(job.getBackupId(), "job", List.of("failed without a fault: " + job.getError()));
+                    }
+                    failed.run();
                 }
-                failed.run();
+                default -> {}
             }
         });
     }
