@@ -62,7 +62,8 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <errorprone.version>2.54.0</errorprone.version>
     <grpc.version>1.86.0</grpc.version>
-    <gson.version>2.15.0</gson.version>
+    <!-- 2.15.0 reports half of a surrogate pair as malformed JSON, so the HTTP API could not name that cause. -->
+    <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hppc.version>0.13.0</hppc.version>
     <jetty.version>12.1.16</jetty.version>
