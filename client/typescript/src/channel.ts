@@ -1,4 +1,4 @@
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { Client, connectivityState, type ChannelCredentials, type Metadata } from '@grpc/grpc-js';
 import type { BalsaError } from './errors.js';
 import { MAX_INT32 } from './options.js';
@@ -63,7 +63,11 @@ export class Channel {
       };
       return connector;
     };
-    this.#client = new Client(endpoint, credentials, OPTIONS);
+    // grpc-js 1.14 sends the host as the TLS server name, and Node.js 26 rejects an IP address there (RFC 6066).
+    const names = isIP(hostOf(endpoint))
+      ? { 'grpc.ssl_target_name_override': 'balsa.invalid', 'grpc.default_authority': endpoint }
+      : {};
+    this.#client = new Client(endpoint, credentials, { ...OPTIONS, ...names });
   }
 
   /** Also starts to connect. A channel is ready once the broker has sent its HTTP/2 settings. */
@@ -112,4 +116,9 @@ export class Channel {
     }
     this.#client.close();
   }
+}
+
+/** Returns the host of `host:port`, without the brackets of an IPv6 address. */
+export function hostOf(endpoint: string): string {
+  return endpoint.slice(0, endpoint.lastIndexOf(':')).replace(/^\[|]$/g, '');
 }

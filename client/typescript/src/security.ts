@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { connect, createSecureContext, type SecureContext } from 'node:tls';
+import { checkServerIdentity, connect, createSecureContext, type SecureContext } from 'node:tls';
 import { credentials, Metadata, type ChannelCredentials } from '@grpc/grpc-js';
+import { hostOf } from './channel.js';
 import { BalsaError } from './errors.js';
 import { checkTypes, type SecurityOptions } from './options.js';
 import { now } from './sync.js';
@@ -38,9 +39,12 @@ export class Credentials {
     this.#fileToken = read(options.tokenFile);
   }
 
-  forChannel(): ChannelCredentials {
+  forChannel(endpoint: string): ChannelCredentials {
     if (this.#options.tls === false) return credentials.createInsecure();
-    return credentials.createFromSecureContext(this.#context);
+    return credentials.createFromSecureContext(this.#context, {
+      // Not the name that gRPC passes, which is a placeholder for an IP address.
+      checkServerIdentity: (_, certificate) => checkServerIdentity(hostOf(endpoint), certificate),
+    });
   }
 
   /** Reads the files again if that is due. Returns whether connections need the new certificates. */
@@ -97,7 +101,7 @@ export class Credentials {
 
   #probe(endpoint: string): Promise<string | undefined> {
     const colon = endpoint.lastIndexOf(':');
-    const host = endpoint.slice(0, colon).replace(/^\[|]$/g, '');
+    const host = hostOf(endpoint);
     return new Promise<string | undefined>((resolve) => {
       const socket = connect({
         host,

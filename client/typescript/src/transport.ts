@@ -55,7 +55,7 @@ export class Transport {
   /** Replaced links whose calls have yet to end. */
   readonly #retired = new Set<BrokerLink>();
   readonly #linkContext: LinkContext = {
-    open: (endpoint) => new Channel(endpoint, this.#credentials?.forChannel() ?? credentials.createInsecure()),
+    open: (endpoint) => new Channel(endpoint, this.#credentials?.forChannel(endpoint) ?? credentials.createInsecure()),
     clock: clockWithoutPauses(),
     anotherResponds: (endpoint, since) =>
       this.#endpoints.some((other) => other !== endpoint && this.#link(other).responds(since)),
