@@ -60,9 +60,7 @@ record Divergence(List<List<ReplicaId>> groups, boolean includesMetadataLog, int
         return new Divergence(groups, controllers.stream().anyMatch(groups::contains), 1 + partners.size());
     }
 
-    /**
-     * Returns whether the witnesses give way. Otherwise the branch does, so at most half of the nodes are quarantined.
-     */
+    /** Returns whether the witnesses give way, since they are at most half of the nodes. Otherwise the branch does. */
     boolean branchPrevails(int nodes) {
         return !groups.isEmpty() && 2 * branchSize >= nodes;
     }

@@ -97,7 +97,6 @@ final class StateMachines {
             Collections.nCopies(deliveries.size(), Futures.failed(ErrorReason.NO_LEADER, "the broker is starting"));
 
     private volatile boolean caughtUp;
-    private volatile List<ReplicaId> controllerVoters = List.of();
 
     StateMachines(BrokerContext context, MetadataPublisher metadata, Replication replication, Features features)
             throws IOException {
@@ -182,9 +181,9 @@ final class StateMachines {
         return settings.capacity(context.heap());
     }
 
-    /** The voters of the metadata group, as last reported by the local replica. */
+    /** The voters of the metadata group, as the local replica knows them. Thread-safe. */
     List<ReplicaId> controllerVoters() {
-        return controllerVoters;
+        return controller.status().configuration().voters();
     }
 
     /**
@@ -336,7 +335,6 @@ final class StateMachines {
     }
 
     private void onControllerStatus(RaftStatus status) {
-        controllerVoters = status.configuration().voters();
         ReplicaId leader = status.leader();
         leaderships.observe(
                 RaftGroupId.METADATA,

@@ -37,6 +37,35 @@ class ControllerReplacementTest {
         assertEquals(List.of("first"), cluster.via(1).values("t", 0));
     }
 
+    /** Node 3 meets the restored controller while its own log still names the former one. */
+    @Test
+    void nodeThatMissedTheReplacementIsQuarantinedAfterFollowingARestoredController() {
+        cluster.startAll();
+        awaitMembers(1, List.of(1, 2, 3, 4), List.of(1));
+        cluster.kill(3);
+        addController(2);
+        removeController(1);
+        cluster.eventually(() -> assertEquals(List.of(2), voters()));
+        cluster.kill(2);
+        cluster.broker(2).snapshotDisk();
+        cluster.start(2);
+        addController(1);
+        cluster.eventually(() -> assertEquals(List.of(1, 2), voters()));
+        cluster.via(2).createTopic("lost", 1, 1);
+        cluster.isolate(1);
+        cluster.kill(2, 4);
+
+        cluster.broker(2).restoreDisk();
+        cluster.start(2, 3);
+        steps.awaitReady(2, 3);
+        cluster.via(3).createTopic("fork", 1, 1);
+        cluster.heal();
+
+        cluster.await(
+                "node 3 reports its forked metadata log",
+                () -> !cluster.broker(3).node().divergences().isEmpty());
+    }
+
     private void brokerMissesTheReplacementOfTheOnlyControllerThatItKnows() {
         cluster.kill(4);
         addController(2);
@@ -53,7 +82,7 @@ class ControllerReplacementTest {
         awaitMembers(2, List.of(2, 3, 4), List.of(2, 3, 4));
         cluster.kill(4);
         removeController(4);
-        cluster.await("the quorum has two voters", () -> voterCount() == 2);
+        cluster.await("the quorum has two voters", () -> voters().size() == 2);
         cluster.kill(2, 3);
         cluster.start(2, 3, 4);
         awaitMembers(4, List.of(2, 3, 4), List.of(2, 3));
@@ -101,13 +130,15 @@ class ControllerReplacementTest {
         });
     }
 
-    private long voterCount() {
+    private List<Integer> voters() {
         return ClusterServiceGrpc.newBlockingStub(cluster.via(2).channel())
                 .describeQuorum(DescribeQuorumRequest.getDefaultInstance())
                 .getReplicasList()
                 .stream()
                 .filter(QuorumReplica::getVoter)
-                .count();
+                .map(QuorumReplica::getBrokerId)
+                .sorted()
+                .toList();
     }
 
     private void addController(int id) {
