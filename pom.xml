@@ -62,8 +62,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <errorprone.version>2.54.0</errorprone.version>
     <grpc.version>1.86.0</grpc.version>
-    <!-- 2.15.0 reports half of a surrogate pair as malformed JSON, so the HTTP API could not name that cause. -->
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hppc.version>0.13.0</hppc.version>
     <jetty.version>12.1.16</jetty.version>
@@ -73,9 +72,9 @@
     <kafka.version>4.4.0</kafka.version>
     <logback.version>1.6.10</logback.version>
     <lz4.version>1.17.1</lz4.version>
-    <nats.version>2.26.4</nats.version>
+    <nats.version>2.27.0</nats.version>
     <nullaway.version>0.14.4</nullaway.version>
-    <nimbus.version>10.11.1</nimbus.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <palantir.version>2.103.0</palantir.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
@@ -373,6 +372,12 @@
         <groupId>io.nats</groupId>
         <artifactId>jnats</artifactId>
         <version>${nats.version}</version>
+      </dependency>
+      <!-- For jnats, which names an older release. -->
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-lts8on</artifactId>
+        <version>2.73.14</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -142,6 +142,7 @@ part_kafka-clients() {
 }
 
 part_client-behavior() {
+  require_node
   system-tests/client-behavior/check
 }
 

@@ -55,7 +55,7 @@ jobs:
     steps:
       - run: |
           apt-get update -qq
-          apt-get install -y -qq bzip2 ca-certificates curl git procps python3
+          apt-get install -y -qq bzip2 ca-certificates curl git libatomic1 procps python3
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5

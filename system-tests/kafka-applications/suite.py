@@ -25,7 +25,7 @@ def build(application):
     """Downloads and compiles what is in the application's directory, and returns the class path."""
     directory, file = HERE / application, WORK / f"{application}.classpath"
     Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", directory / "pom.xml",
-            "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath", f"-Dmdep.outputFile={file}").finish()
+            "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath", f"-Dmdep.outputFile={file}").finish()
     for source in directory.glob("*.java"):
         Program("javac", JDK + "javac", "-J-XX:TieredStopAtLevel=1", "-cp", file.read_text(), "-d", WORK / application, source).finish()
     return f"{WORK / application}:{directory}:{file.read_text()}"

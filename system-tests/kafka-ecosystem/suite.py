@@ -54,7 +54,7 @@ class CompactingCluster(Cluster):
 @functools.cache
 def classpath(pom, *properties):
     file = WORK / f"{pom.parent.name}.classpath"
-    Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", pom, "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath",
+    Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", pom, "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath",
             f"-Dmdep.outputFile={file}", *properties).finish()
     return file.read_text()
 

@@ -66,7 +66,7 @@ def libraries(directory):
     file = DOWNLOADS / f"{Path(directory).name}.classpath"
     if not file.exists():
         Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", ROOT / directory / "pom.xml",
-                "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath", f"-Dmdep.outputFile={file}").finish()
+                "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath", f"-Dmdep.outputFile={file}").finish()
     return file.read_text()
 
 

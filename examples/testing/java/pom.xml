@@ -91,7 +91,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>true</trimStackTrace>
         </configuration>

@@ -152,9 +152,6 @@ public record RecordJson(
             return null;
         }
         String text = isString(plain) ? plain.getAsString() : plain.toString();
-        require(
-                text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE),
-                name + " has an unpaired surrogate");
         return text.getBytes(StandardCharsets.UTF_8);
     }
 

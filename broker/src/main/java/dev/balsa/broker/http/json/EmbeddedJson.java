@@ -8,13 +8,10 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.util.regex.Pattern;
+import java.io.Writer;
 
 /** Copies and recognizes the JSON documents that records hold. Numbers keep their digits, and members their order. */
 final class EmbeddedJson {
-    /** Has no encoding in UTF-8, but a JSON escape can name it. */
-    static final Pattern LONE_SURROGATE = Pattern.compile("\\p{Cs}");
-
     /** Bounds the memory for checking one document. */
     private static final int MAX_BYTES = 1 << 20;
     /** Keeps one record from making a response too deep for the client's parser. */
@@ -26,9 +23,7 @@ final class EmbeddedJson {
     static ByteString read(JsonReader in) throws IOException {
         var text = new StringWriter();
         copy(in, new JsonWriter(text));
-        return ByteString.copyFromUtf8(LONE_SURROGATE
-                .matcher(text.toString())
-                .replaceAll(match -> "\\\\u" + Integer.toHexString(match.group().charAt(0))));
+        return ByteString.copyFromUtf8(text.toString());
     }
 
     /** Whether valid UTF-8 is exactly one JSON value, which can be part of a response as it is. */
@@ -41,11 +36,9 @@ final class EmbeddedJson {
         in.setStrictness(Strictness.STRICT);
         in.setNestingLimit(MAX_DEPTH);
         try {
-            // skipValue would accept control characters in strings. Many parsers reject lone surrogates.
-            var copy = new StringWriter();
-            copy(in, new JsonWriter(copy));
-            return in.peek() == JsonToken.END_DOCUMENT
-                    && !LONE_SURROGATE.matcher(copy.toString()).find();
+            // skipValue would accept control characters and unpaired surrogates in strings.
+            copy(in, new JsonWriter(Writer.nullWriter()));
+            return in.peek() == JsonToken.END_DOCUMENT;
         } catch (IOException notJson) {
             return false;
         }

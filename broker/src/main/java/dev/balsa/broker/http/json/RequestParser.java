@@ -59,7 +59,8 @@ public final class RequestParser {
             parser.expect(JsonToken.END_DOCUMENT, "one object");
             return message;
         } catch (IOException e) {
-            throw parser.invalid("is not valid JSON; check the quotes, commas and brackets there");
+            throw parser.invalid("is not valid JSON; check the quotes, commas and brackets there, and that no escape"
+                    + " is half of a surrogate pair");
         }
     }
 
@@ -129,7 +130,7 @@ public final class RequestParser {
             try {
                 out.writeBytes(field.getNumber(), EmbeddedJson.read(in));
             } catch (IOException e) {
-                // Gson 2.14 also rejects numbers of 1,024 characters, and those that begin with a multiple of 2^64.
+                // Gson 2.15 also rejects numbers of 1,024 characters.
                 throw invalid("is not valid JSON, or is too deep or has too long a number; correct it, or send it as "
                         + BytesFormat.TEXT.nameOf(field));
             }
@@ -138,7 +139,7 @@ public final class RequestParser {
             flagName = "null_";
         } else {
             expect(JsonToken.STRING, "a string; use " + BytesFormat.JSON.nameOf(field) + " for other JSON");
-            out.writeString(field.getNumber(), wellFormed(in.nextString()));
+            out.writeString(field.getNumber(), in.nextString());
         }
         FieldDescriptor flag = field.getContainingType().findFieldByName(flagName + field.getName());
         if (flag != null) {
@@ -193,7 +194,7 @@ public final class RequestParser {
             throws IOException, FailureException {
         int number = field.getNumber();
         switch (field.getType()) {
-            case STRING -> out.writeString(number, wellFormed(text));
+            case STRING -> out.writeString(number, text);
             case ENUM -> out.writeEnum(number, enumNumber(field, text));
             case INT32 -> out.writeInt64(number, integer(text, Integer.SIZE));
             case INT64 -> out.writeInt64(number, integer(text, Long.SIZE));
@@ -251,13 +252,6 @@ public final class RequestParser {
         } catch (IllegalArgumentException e) {
             throw invalid("must be " + expected);
         }
-    }
-
-    private String wellFormed(String text) throws FailureException {
-        if (EmbeddedJson.LONE_SURROGATE.matcher(text).find()) {
-            throw invalid("has half of a surrogate pair; send binary data in base64");
-        }
-        return text;
     }
 
     private void expect(JsonToken token, String expected) throws IOException, FailureException {

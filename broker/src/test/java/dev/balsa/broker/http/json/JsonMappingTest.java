@@ -87,7 +87,7 @@ class JsonMappingTest {
                 "\"\n\"",
                 "TRUE",
                 "NaN",
-                "184467440737095516160",
+                "1".repeat(1_024),
                 "01",
                 "[1,]",
                 "1\0",
@@ -103,7 +103,8 @@ class JsonMappingTest {
         }
         assertTrue(print(parse("{\"valueText\":\"[1,\\n2]\"}"), JSON).startsWith("{\"valueJson\":[1, 2],"));
         assertEquals(
-                "\"\\ud800\"", parse("{\"valueJson\":\"\\ud800\"}").getValue().toStringUtf8());
+                "184467440737095516160",
+                parse("{\"valueJson\":184467440737095516160}").getValue().toStringUtf8());
     }
 
     @Test
@@ -131,7 +132,7 @@ class JsonMappingTest {
             {"offset":1e1000}               | must be a number
             {"timestampType":"now"}         | one of TIMESTAMP_TYPE_UNSPECIFIED
             {"valueText":"\\ud800"}         | half of a surrogate pair
-            {"valueJson":184467440737095516160} | send it as valueText
+            {"valueJson":"\\ud800"}         | send it as valueText
             {offset:1}                      | not valid JSON
             {} {}                           | not valid JSON
             []                              | the request must be an object
