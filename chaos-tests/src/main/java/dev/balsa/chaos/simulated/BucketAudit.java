@@ -1,7 +1,6 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.coverage.Coverage;
@@ -35,6 +34,7 @@ final class BucketAudit extends ScriptedClient {
     private final Set<UUID> rolledBackTopics;
     private final boolean isExpiryPaused;
     private String surplus = "";
+    private int smallestBacklog = Integer.MAX_VALUE;
     private boolean isDone;
 
     /** @param isExpiryPaused whether a clock jump delays {@code local.retention.ms} beyond the audit */
@@ -98,6 +98,11 @@ final class BucketAudit extends ScriptedClient {
         return isDone;
     }
 
+    /** The lowest number of local segments of tiered partitions that any audit has counted. */
+    int smallestBacklog() {
+        return smallestBacklog;
+    }
+
     String finding() {
         return surplus.isEmpty() ? obstacle() : surplus;
     }
@@ -105,12 +110,16 @@ final class BucketAudit extends ScriptedClient {
     private void audit() {
         MetadataImage image = SimulatedMachine.newestImage(machines);
         List<String> problems = new ArrayList<>();
-        for (TopicImage topic : image.topics().values()) {
-            if (!isExpiryPaused && deletesLocally(topic.configs())) {
-                topic.partitions()
-                        .forEach(one -> problems.addAll(closedSegments(topic.name() + "-" + one.partition())));
-            }
-        }
+        List<String> tiered = image.topics().values().stream()
+                .filter(topic -> !isExpiryPaused && deletesLocally(topic.configs()))
+                .flatMap(topic -> topic.partitions().stream().map(one -> topic.name() + "-" + one.partition()))
+                .toList();
+        tiered.forEach(partition -> problems.addAll(closedSegments(partition)));
+        int backlog = tiered.stream()
+                .flatMap(partition -> machines.stream().map(machine -> machine.segments(partition)))
+                .mapToInt(List::size)
+                .sum();
+        smallestBacklog = Math.min(smallestBacklog, backlog);
         Set<String> needed = new TreeSet<>();
         SegmentObject.listedBy(machines)
                 .forEach(segment -> needed.addAll(List.of(segment.logKey(), segment.indexKey())));

@@ -96,7 +96,12 @@ final class StoreWorkload implements Workload {
                         1,
                         1)
                 .get();
-        cluster.waiter().until(Invariant.AT_REST, audit::isDone, audit::finding);
+        // A partition uploads one segment at a time, so a backlog that keeps shrinking may take longer than one wait.
+        while (!audit.isDone()) {
+            int before = audit.smallestBacklog();
+            cluster.waiter()
+                    .until(Invariant.AT_REST, () -> audit.isDone() || audit.smallestBacklog() < before, audit::finding);
+        }
         clients.stop();
     }
 }
