@@ -19,10 +19,12 @@ sealed interface LineageRelation {
      * The presented lineage has a start that began without something that is remembered.
      *
      * @param partners incarnations that could exchange Raft messages with the directory since that start
+     * @param hadControllerMajority the directory and those partners have been a majority of the controllers, even if
+     *     these have changed since
      * @param later the presented branch is the restored copy: it began after the remembered one, or at a lower journal
      *     position than a remembered one without partners
      */
-    record Forked(Set<String> partners, boolean later) implements LineageRelation {}
+    record Forked(Set<String> partners, boolean hadControllerMajority, boolean later) implements LineageRelation {}
 
     static LineageRelation of(DirectoryLineage remembered, DirectoryLineage presented) {
         DirectoryStart first = remembered.getStarts(0);
@@ -34,13 +36,12 @@ sealed interface LineageRelation {
                     // If the original was put back, its start is the latest, but the copy is still what lost writes.
                     boolean lostWrites = !reaches(start.getPositionsList(), known.getPositionsList())
                             && partnersSince(remembered, known).isEmpty();
-                    return new Forked(
-                            partnersSince(presented, start), lostWrites || start.getTimeMs() > known.getTimeMs());
+                    return forkedAt(start, presented, lostWrites || start.getTimeMs() > known.getTimeMs());
                 }
             } else if (start.getNumber() == last.getNumber() + 1) {
                 return reaches(start.getPositionsList(), remembered.getPositionsList())
                         ? new Continues()
-                        : new Forked(partnersSince(presented, start), true);
+                        : forkedAt(start, presented, true);
             }
         }
         boolean continues = lastStart(presented).getNumber() >= last.getNumber()
@@ -62,6 +63,11 @@ sealed interface LineageRelation {
     static boolean reaches(List<Long> positions, List<Long> required) {
         return positions.size() == required.size()
                 && IntStream.range(0, required.size()).allMatch(i -> positions.get(i) >= required.get(i));
+    }
+
+    private static Forked forkedAt(DirectoryStart start, DirectoryLineage presented, boolean later) {
+        return new Forked(
+                partnersSince(presented, start), presented.getControllerMajorityStart() >= start.getNumber(), later);
     }
 
     private static Set<String> partnersSince(DirectoryLineage lineage, DirectoryStart start) {

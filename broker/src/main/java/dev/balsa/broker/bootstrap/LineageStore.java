@@ -5,6 +5,7 @@ import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.LineageState;
 import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -129,6 +130,8 @@ public final class LineageStore {
         DirectoryLineage known = peers.get(lineage.getIncarnation());
         DirectoryLineage.Builder merged = lineage.toBuilder();
         if (known != null) {
+            merged.setControllerMajorityStart(
+                    Math.max(known.getControllerMajorityStart(), lineage.getControllerMajorityStart()));
             known.getPartnersMap().forEach((partner, number) -> {
                 if (number
                         >= lineage.getPartnersOrDefault(
@@ -154,6 +157,26 @@ public final class LineageStore {
                 .build();
         digest = OptionalLong.empty();
         dirty = true;
+    }
+
+    /** Records since which start this directory and its partners are a majority of these controllers, if it is one. */
+    synchronized void recordControllers(List<ReplicaId> voters) {
+        List<String> incarnations =
+                voters.stream().map(voter -> voter.incarnation().toString()).toList();
+        if (!incarnations.contains(own.getIncarnation())) {
+            return;
+        }
+        long[] lastStarts = incarnations.stream()
+                .mapToLong(voter -> voter.equals(own.getIncarnation())
+                        ? LineageRelation.lastStart(own).getNumber()
+                        : own.getPartnersOrDefault(voter, 0))
+                .sorted()
+                .toArray();
+        long majorityStart = lastStarts[(lastStarts.length - 1) / 2];
+        if (majorityStart > own.getControllerMajorityStart()) {
+            own = own.toBuilder().setControllerMajorityStart(majorityStart).build();
+            dirty = true;
+        }
     }
 
     /** Returns the fenced directories: incarnation to node id. */

@@ -493,8 +493,10 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     }
 
     private boolean hasDivergedWith(DirectoryLineage restored, LineageRelation.Forked fork) {
-        return Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host)
-                .affects(self.getIncarnation());
+        // Both sides may have replaced the restored controller since. Only its own record then shows the majority.
+        return (fork.hadControllerMajority() && !fork.partners().isEmpty())
+                || Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host)
+                        .affects(self.getIncarnation());
     }
 
     /**
@@ -602,6 +604,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     }
 
     private void flush() throws IOException {
+        if (running) {
+            host.controllerVoterSets().forEach(store::recordControllers);
+        }
         try {
             store.flush();
         } catch (IOException e) {

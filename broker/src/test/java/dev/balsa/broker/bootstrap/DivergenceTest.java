@@ -95,6 +95,35 @@ class DivergenceTest {
     }
 
     @Test
+    void partnerIsQuarantinedAlthoughBothSidesHaveReplacedTheRestoredController() throws IOException {
+        restoreWithPartners(List.of(List.of(1, 2, 3), List.of(2, 4, 5)), 2);
+        for (int id = 1; id <= 5; id++) {
+            nodes[id].groups = List.of(id <= 2 ? List.of(2) : CONTROLLERS, List.of(2, 4, 5));
+        }
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void partnerIsQuarantinedIfTheRestoredNodeBecameAControllerLater() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(2, 4, 5)), 2);
+        nodes[1].groups = List.of(List.of(1, 2, 3));
+        nodes[1].detector.maintain();
+        connect(nodes[1], nodes[2]);
+        nodes[1].groups = List.of(CONTROLLERS);
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    /** The partners that the restored node had before its copy was taken do not count. */
+    @Test
+    void partnerKeepsItsDataIfTheBranchIsHalfOfTheControllers() throws IOException {
+        restoreWithPartners(List.of(List.of(1, 2, 3, 4), List.of(2, 4, 5)), 2);
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK), evictions());
+    }
+
+    @Test
     void witnessRejectsAnObserverOfTheBranchWhileTheControllersChange() throws IOException {
         restoreWithPartners(List.of(List.of(1, 3), List.of(2, 4, 5), List.of(3, 4, 5)), 2);
         nodes[4].groups = List.of(List.of(1), List.of(2, 4, 5), List.of(3, 4, 5));

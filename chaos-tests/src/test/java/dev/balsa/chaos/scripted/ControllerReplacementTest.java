@@ -14,12 +14,18 @@ import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.QuorumReplica;
 import dev.balsa.proto.v1.RemoveControllerRequest;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replaces every initial controller while all nodes keep their original {@code controller.quorum.voters}. */
 class ControllerReplacementTest {
     private final ScriptedCluster cluster = new ScriptedCluster(4, 1).option("rollback.check.timeout.ms", "0");
     private final RecoverySteps steps = new RecoverySteps(cluster);
+
+    /** Receives the requests that change or describe the controllers. */
+    private int operatorBroker = 2;
 
     @Test
     void nodesFindTheClusterAfterAllInitialControllersHaveLeft() {
@@ -64,6 +70,43 @@ class ControllerReplacementTest {
         cluster.await(
                 "node 3 reports its forked metadata log",
                 () -> !cluster.broker(3).node().divergences().isEmpty());
+    }
+
+    /** The restore undoes a replacement, so the operator repeats it. Then no node names the restored one as a voter. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void partnerThatHasReplacedTheRestoredControllerIsQuarantined(boolean restartsBeforeItMeetsAWitness) {
+        cluster.startAll();
+        awaitMembers(1, List.of(1, 2, 3, 4), List.of(1));
+        cluster.kill(1, 3);
+        cluster.broker(1).snapshotDisk();
+        cluster.start(1);
+        replaceFirstControllerWith(2);
+        cluster.via(2).createTopicOn("kept", List.of(2), Map.of());
+        cluster.kill(1, 2, 4);
+
+        cluster.broker(1).restoreDisk();
+        cluster.start(1, 3);
+        replaceFirstControllerWith(3);
+        cluster.via(3).createTopicOn("fork", List.of(3), Map.of());
+        if (restartsBeforeItMeetsAWitness) {
+            cluster.kill(1, 3);
+            cluster.start(3);
+            steps.awaitReady(3);
+        }
+        cluster.start(2, 4);
+
+        cluster.await(
+                "node 3 reports its forked metadata log",
+                () -> !cluster.broker(3).node().divergences().isEmpty());
+        cluster.eventually(() -> cluster.via(2).produce("kept", 0, "after"));
+    }
+
+    private void replaceFirstControllerWith(int id) {
+        operatorBroker = id;
+        addController(id);
+        removeController(1);
+        cluster.eventually(() -> assertEquals(List.of(id), voters()));
     }
 
     private void brokerMissesTheReplacementOfTheOnlyControllerThatItKnows() {
@@ -131,7 +174,7 @@ class ControllerReplacementTest {
     }
 
     private List<Integer> voters() {
-        return ClusterServiceGrpc.newBlockingStub(cluster.via(2).channel())
+        return ClusterServiceGrpc.newBlockingStub(cluster.via(operatorBroker).channel())
                 .describeQuorum(DescribeQuorumRequest.getDefaultInstance())
                 .getReplicasList()
                 .stream()
@@ -159,6 +202,6 @@ class ControllerReplacementTest {
     }
 
     private MembershipServiceGrpc.MembershipServiceBlockingStub membership() {
-        return MembershipServiceGrpc.newBlockingStub(cluster.via(2).channel());
+        return MembershipServiceGrpc.newBlockingStub(cluster.via(operatorBroker).channel());
     }
 }
