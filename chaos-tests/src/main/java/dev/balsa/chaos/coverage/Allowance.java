@@ -160,6 +160,12 @@ public enum Allowance implements Counter {
             "unless its consumers kept running",
             "The consumer has read a record that no broker has any more."),
 
+    /** After a forced recovery or a rollback, a mirrored offset is below the one that its group committed. */
+    LOWERED_OFFSET(
+            Kind.DISASTER,
+            "A group whose committed offset is beyond the recovered end resumes at that end",
+            "New records take the lost offsets, and the group would otherwise skip them."),
+
     /** Records that were deleted during a forced recovery or a rollback return, and the operator deletes them again. */
     RETURNED_RECORDS(
             Kind.DISASTER,
@@ -228,6 +234,18 @@ public enum Allowance implements Counter {
 
     /** The locks and skipped counts of records that a client library has prefetched are not checked. */
     UNLOCKED_BY_LIBRARY(Kind.HARNESS, "", "The checker does not see when a library receives or releases a record."),
+
+    /** Empty fetch responses within 5 s of an error of the object store do not add up to a stalled session. */
+    EMPTY_FETCH_AFTER_STORE_ERROR(
+            Kind.HARNESS, "", "The reader receives an error between them, which the history cannot record."),
+
+    /** A group that shrinks below three voters during a health check need not survive the loss of a broker. */
+    SHRUNK_DURING_HEALTH_CHECK(
+            Kind.HARNESS, "", "The checker does not see which replication factor was in force at the verdict."),
+
+    /** The audit of the object store waits over a minute: half a second more for each local copy of a segment. */
+    BACKLOG_OF_UPLOADS(
+            Kind.HARNESS, "", "A run can end with hundreds of small segments, which a partition uploads in order."),
 
     /** The metadata log does not quiesce in a cluster with observers or an object store. */
     AWAKE_METADATA_LOG(Kind.HARNESS, "", "Observers and the controller keep reading that log, so it is not idle."),

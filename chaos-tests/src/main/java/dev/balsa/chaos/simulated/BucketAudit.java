@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Waits until the bucket holds just the listed segments and backups, and no disk holds a closed tiered segment. */
 final class BucketAudit extends ScriptedClient {
@@ -34,7 +35,6 @@ final class BucketAudit extends ScriptedClient {
     private final Set<UUID> rolledBackTopics;
     private final boolean isExpiryPaused;
     private String surplus = "";
-    private int smallestBacklog = Integer.MAX_VALUE;
     private boolean isDone;
 
     /** @param isExpiryPaused whether a clock jump delays {@code local.retention.ms} beyond the audit */
@@ -98,9 +98,18 @@ final class BucketAudit extends ScriptedClient {
         return isDone;
     }
 
-    /** The lowest number of local segments of tiered partitions that any audit has counted. */
-    int smallestBacklog() {
-        return smallestBacklog;
+    /** Counts the local copies of the segments that tiering is expected to delete. */
+    int backlog() {
+        return tiered(SimulatedMachine.newestImage(machines))
+                .flatMap(partition -> machines.stream().map(machine -> machine.segments(partition)))
+                .mapToInt(List::size)
+                .sum();
+    }
+
+    private Stream<String> tiered(MetadataImage image) {
+        return image.topics().values().stream()
+                .filter(topic -> !isExpiryPaused && deletesLocally(topic.configs()))
+                .flatMap(topic -> topic.partitions().stream().map(one -> topic.name() + "-" + one.partition()));
     }
 
     String finding() {
@@ -110,16 +119,7 @@ final class BucketAudit extends ScriptedClient {
     private void audit() {
         MetadataImage image = SimulatedMachine.newestImage(machines);
         List<String> problems = new ArrayList<>();
-        List<String> tiered = image.topics().values().stream()
-                .filter(topic -> !isExpiryPaused && deletesLocally(topic.configs()))
-                .flatMap(topic -> topic.partitions().stream().map(one -> topic.name() + "-" + one.partition()))
-                .toList();
-        tiered.forEach(partition -> problems.addAll(closedSegments(partition)));
-        int backlog = tiered.stream()
-                .flatMap(partition -> machines.stream().map(machine -> machine.segments(partition)))
-                .mapToInt(List::size)
-                .sum();
-        smallestBacklog = Math.min(smallestBacklog, backlog);
+        tiered(image).forEach(partition -> problems.addAll(closedSegments(partition)));
         Set<String> needed = new TreeSet<>();
         SegmentObject.listedBy(machines)
                 .forEach(segment -> needed.addAll(List.of(segment.logKey(), segment.indexKey())));

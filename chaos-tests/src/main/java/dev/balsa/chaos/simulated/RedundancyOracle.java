@@ -1,6 +1,8 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.workload.TopicChurn;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -49,7 +51,7 @@ final class RedundancyOracle {
      * Describes each group without redundancy. Empty if a process or a replica stopped meanwhile, because the check may
      * have preceded that.
      */
-    List<String> atRisk() {
+    List<String> atRisk(Coverage coverage) {
         if (disruptions() != disruptions) {
             return List.of();
         }
@@ -67,7 +69,10 @@ final class RedundancyOracle {
             // An operator may have lowered the replication factor and raised it again since the check was sent.
             boolean hasShrunk =
                     voters.size() < Math.min(ClusterShape.REDUNDANCY, voterCounts.getOrDefault(partition, 0));
-            int lost = hasShrunk || withoutRedundancy.contains(partition) ? 0 : 1;
+            int lost = withoutRedundancy.contains(partition)
+                            || coverage.allows(Allowance.SHRUNK_DURING_HEALTH_CHECK, hasShrunk)
+                    ? 0
+                    : 1;
             if (usable.size() - lost <= voters.size() / 2) {
                 atRisk.add(partition + " has the voters " + voters + ", of which only " + usable
                         + " are running and have index " + commitIndex);

@@ -190,7 +190,8 @@ final class SimulatedAdmin extends RawClient {
                 .filter(problem -> problem.getKind().equals("DIVERGED"))
                 .toList();
         context.history()
-                .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
+                .event(new HistoryEvent.HealthChecked(
+                        response.getHealthy(), !diverged.isEmpty(), oracle.atRisk(context.coverage())));
         StoreTakeover.askedFor(response, context)
                 .ifPresent(request -> call(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> {}, _ -> {}));
         if (response.getHealthy()

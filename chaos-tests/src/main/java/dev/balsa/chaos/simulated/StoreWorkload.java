@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives the brokers an object store, and checks in the end that it holds only what is needed. */
 final class StoreWorkload implements Workload {
+    /** Twice the time in which a partition uploads a segment. */
+    private static final long UPLOAD_MS = 500;
+
     private static final Instant AFTER_ALL_CLOCKS = Instant.parse("2200-01-01T00:00:00Z");
 
     private final SimulatedCluster cluster;
@@ -96,12 +99,12 @@ final class StoreWorkload implements Workload {
                         1,
                         1)
                 .get();
-        // A partition uploads one segment at a time, so a backlog that keeps shrinking may take longer than one wait.
-        while (!audit.isDone()) {
-            int before = audit.smallestBacklog();
-            cluster.waiter()
-                    .until(Invariant.AT_REST, () -> audit.isDone() || audit.smallestBacklog() < before, audit::finding);
-        }
+        SimulatedWorld world = cluster.world();
+        long startMs = world.nowMs();
+        long uploadedMs = startMs + audit.backlog() * UPLOAD_MS;
+        cluster.waiter().until(() -> audit.isDone() || world.nowMs() >= uploadedMs);
+        cluster.waiter().until(Invariant.AT_REST, audit::isDone, audit::finding);
+        world.coverage().allows(Allowance.BACKLOG_OF_UPLOADS, world.nowMs() - startMs > Waiter.LIMIT_MS);
         clients.stop();
     }
 }

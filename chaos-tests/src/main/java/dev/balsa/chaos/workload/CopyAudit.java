@@ -204,7 +204,9 @@ public final class CopyAudit {
 
     /** A forced recovery lowers an offset to the recovered end of its partition, and keeps its metadata. */
     private boolean mayBeLowered(ModelCluster.Commit commit, Source.Position position) {
-        return position.offset() < commit.offset() && rollbacks.overlaps(commit.atMs(), nowMs());
+        return coverage.allows(
+                Allowance.LOWERED_OFFSET,
+                position.offset() < commit.offset() && rollbacks.overlaps(commit.atMs(), nowMs()));
     }
 
     Map<TopicPartition, Source.Position> positions(String group) {

@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.client.TopicPartition;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,7 +21,8 @@ final class FailingReads {
         untilMs.put(partition, nowMs + RETRY_MS);
     }
 
-    boolean isFailing(TopicPartition partition, long nowMs) {
-        return nowMs < untilMs.getOrDefault(partition, Long.MIN_VALUE);
+    boolean excusesEmptyResponse(TopicPartition partition, long nowMs, Coverage coverage) {
+        return coverage.allows(
+                Allowance.EMPTY_FETCH_AFTER_STORE_ERROR, nowMs < untilMs.getOrDefault(partition, Long.MIN_VALUE));
     }
 }

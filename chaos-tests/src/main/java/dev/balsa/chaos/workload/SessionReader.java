@@ -198,8 +198,11 @@ public final class SessionReader extends RawClient {
                 RawRead read = RawRead.of(data, offset);
                 Response.Batch batch = read.batch(partition);
                 positions.put(partition, read.nextOffset());
-                boolean isFailing = failingReads.isFailing(partition, process.nowMs());
-                if (batch.offsets().length > 0 || (!isLimited && !isFailing && read.nextOffset() == offset)) {
+                if (batch.offsets().length > 0
+                        || (!isLimited
+                                && read.nextOffset() == offset
+                                && !failingReads.excusesEmptyResponse(
+                                        partition, process.nowMs(), context.coverage()))) {
                     if (fetched.hasData() && readsFollowers) {
                         long highest = highWatermarks.merge(partition, batch.highWatermark(), Math::max);
                         context.coverage().allows(Allowance.FOLLOWER_HIGH_WATERMARK, batch.highWatermark() < highest);

@@ -161,8 +161,9 @@ abstract class WireConsumer extends WireClient {
                 advanced.add(partition);
             }
             // An empty batch in the history says that the broker had nothing more.
-            boolean isFailing = failingReads.isFailing(partition, process.nowMs());
-            if (batch.offsets().length > 0 || (!isFailing && before.equals(position(partition)))) {
+            if (batch.offsets().length > 0
+                    || (before.equals(position(partition))
+                            && !failingReads.excusesEmptyResponse(partition, process.nowMs(), context.coverage()))) {
                 batches.add(batch);
             }
         }
