@@ -243,7 +243,7 @@ public enum Allowance implements Counter {
     SHRUNK_DURING_HEALTH_CHECK(
             Kind.HARNESS, "", "The checker does not see which replication factor was in force at the verdict."),
 
-    /** The audit of the object store waits over a minute: half a second more for each local copy of a segment. */
+    /** The audit of the object store waits over a minute: half a second more per segment of the longest backlog. */
     BACKLOG_OF_UPLOADS(
             Kind.HARNESS, "", "A run can end with hundreds of small segments, which a partition uploads in order."),
 

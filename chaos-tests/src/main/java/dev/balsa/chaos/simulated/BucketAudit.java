@@ -98,12 +98,12 @@ final class BucketAudit extends ScriptedClient {
         return isDone;
     }
 
-    /** Counts the local copies of the segments that tiering is expected to delete. */
+    /** Returns the most closed segments that one replica has yet to delete. Partitions upload in parallel. */
     int backlog() {
         return tiered(SimulatedMachine.newestImage(machines))
                 .flatMap(partition -> machines.stream().map(machine -> machine.segments(partition)))
-                .mapToInt(List::size)
-                .sum();
+                .mapToInt(segments -> segments.size() - 1)
+                .reduce(0, Math::max);
     }
 
     private Stream<String> tiered(MetadataImage image) {
