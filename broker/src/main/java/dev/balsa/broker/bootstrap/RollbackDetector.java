@@ -275,15 +275,16 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     @Override
     public NodeState onRequest(NodeState request) throws IOException {
         Contact before = contacts.get(request.getNodeId());
-        List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
-                ? receive(request, null)
-                : List.of();
+        Verdict verdict = verify(request, false);
+        boolean isCompared = verdict instanceof Verdict.Verified && exchangeFences(request) && !isDuplicate(request);
+        List<String> abandoned = isCompared ? receive(request, null) : List.of();
         if (!Objects.equals(before, contacts.get(request.getNodeId()))) {
             prober.onProbedBy(request.getNodeId());
         }
         Detail detail = request.getComplete() ? Detail.COMPLETE : request.getBrief() ? Detail.BRIEF : Detail.PAIR;
         return state(request.getNodeId(), detail)
                 .addAllAbandonedBranches(abandoned)
+                .setDeferred(!isCompared && !(verdict instanceof Verdict.Foreign))
                 .setIdInUse(isDuplicate(request))
                 .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
                 .build();
@@ -414,7 +415,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
             } else if (!peer.getBrief() && checkThirdParty(known, peer)) {
                 abandoned.add(known.getIncarnation());
             } else if (!peer.getBrief()) {
-                mayAdmit &= checkWitness(known, peer.getNodeId(), request);
+                mayAdmit &= checkWitness(known, peer.getNodeId(), peer.getDeferred() ? null : request);
             }
         }
         checkAbandoned(peer, /* hasKeptItsData= */ mayAdmit && peer.getRunning() && !peer.getBrief());

@@ -42,6 +42,29 @@ class DivergenceTest {
         assertEquals(Map.of(4, Eviction.Cause.DIVERGED, 5, Eviction.Cause.DIVERGED), evictions());
     }
 
+    /** The witness ignores requests from a new address until it has probed that address itself. */
+    @Test
+    void movedPartnerOfTheLargerBranchWaitsUntilTheWitnessHasComparedLineages() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 4)), 2, 3);
+        nodes[2] = nodes[2].copyTo("moved2");
+        nodes[2].probe(nodes[4]);
+        nodes[2].probe(nodes[4]);
+        assertEquals(Map.of(), evictions());
+        assertFalse(nodes[2].admits(nodes[4]));
+
+        connect(nodes[4], nodes[2]);
+        assertEquals(Map.of(4, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void movedPartnerOfTheSmallerBranchIsQuarantined() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        nodes[3].groups = List.of(CONTROLLERS);
+        nodes[2] = nodes[2].copyTo("moved2");
+        connect(nodes[2], nodes[3]);
+        assertEquals(Map.of(2, Eviction.Cause.DIVERGED), evictions());
+    }
+
     @Test
     void partnerThatSharesNoGroupWithTheRestoredNodeKeepsItsData() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4), List.of(2, 4, 5)), 2);
