@@ -61,6 +61,7 @@ public final class Prober implements AutoCloseable {
         /** The cause of the latest failure; empty after a response. */
         String problem = "";
 
+        boolean hasAbandonedProbe;
         int failures;
         long sentMs;
         long probedByPeerMs;
@@ -167,6 +168,18 @@ public final class Prober implements AutoCloseable {
     /** Records a peer's accepted request. It compares the same lineages as a request in the other direction. */
     void onProbedBy(int nodeId) {
         peer(nodeId).probedByPeerMs = nowMs;
+    }
+
+    /**
+     * Replaces an overdue probe of a peer that has just started. The peer may have lost power with that probe in
+     * flight, and then nothing ends it before its timeout. Happens once per peer, so that a slow one can still respond.
+     */
+    void onPeerStarting(int nodeId) {
+        Peer peer = peer(nodeId);
+        if (!brokerRunning && peer.call != null && nowMs >= peer.sentMs + INTERVAL_MS && !peer.hasAbandonedProbe) {
+            peer.hasAbandonedProbe = true;
+            peer.disconnect();
+        }
     }
 
     /** Returns why the probes of a node fail, or an empty string. */

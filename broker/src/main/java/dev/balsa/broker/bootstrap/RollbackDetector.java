@@ -281,6 +281,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (!Objects.equals(before, contacts.get(request.getNodeId()))) {
             prober.onProbedBy(request.getNodeId());
         }
+        if (isCompared && !request.getRunning()) {
+            prober.onPeerStarting(request.getNodeId());
+        }
         Detail detail = request.getComplete() ? Detail.COMPLETE : request.getBrief() ? Detail.BRIEF : Detail.PAIR;
         return state(request.getNodeId(), detail)
                 .addAllAbandonedBranches(abandoned)

@@ -1,6 +1,8 @@
 package dev.balsa.chaos.scripted;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedBroker;
@@ -44,6 +46,22 @@ class RollbackTest {
         cluster.start(1);
 
         assertNothingIsLost();
+    }
+
+    /** The probe that was in flight at the power cut gets neither a response nor a reset. */
+    @Test
+    void startingNodeAsksAgainWhenAPeerReturnsFromAPowerCut() {
+        cluster.kill(3);
+        cluster.broker(1).freeze();
+        cluster.broker(3).launch();
+        cluster.advance(Duration.ofMillis(500));
+        cluster.broker(1).cutPower();
+        assertNull(cluster.broker(3).node().broker());
+
+        cluster.start(1);
+        cluster.advance(Duration.ofMillis(500));
+
+        assertNotNull(cluster.broker(3).node().broker());
     }
 
     @Test
