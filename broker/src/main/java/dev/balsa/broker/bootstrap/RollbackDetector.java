@@ -44,6 +44,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     /** Exceeds the time between two probes of an address that alternates with one that times out. */
     private static final int FOREIGN_MS = 6_000;
 
+    /** Exceeds the time between two probes of a witness that has not decided yet. */
+    private static final int WITNESS_MS = 2_000;
+
     /** The detector's view of the rest of the node. */
     public interface Host {
         /** Returns the addresses at which peers were last reached, or else those of {@link #listedAddresses}. */
@@ -91,6 +94,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, Announcement> announced = new TreeMap<>();
     private final Map<Integer, ForeignNode> foreign = new TreeMap<>();
+
+    /** When each witness against this directory was last heard, by node id. */
+    private final Map<Integer, Long> ownWitnessHeardMs = new TreeMap<>();
 
     private final Set<Integer> checked = new TreeSet<>();
     private final Set<Integer> reportingDuplicate = new TreeSet<>();
@@ -439,6 +445,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (relation instanceof LineageRelation.Continues) {
             return true;
         }
+        ownWitnessHeardMs.put(witness, prober.nowMs());
         // If this node has already taken part again, the witness first decides whether its own logs have diverged.
         if (informed
                 || !(relation instanceof LineageRelation.Forked fork)
@@ -538,6 +545,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         int id = peer.getNodeId();
         DirectoryLineage lineage = peer.getLineage();
         contacts.put(id, new Contact(peer.getIncarnation(), peer.getEndpoint(), prober.nowMs()));
+        ownWitnessHeardMs.remove(id);
         store.remember(lineage);
         DirectoryLineage before = admitted.get(id);
         if (before != null && LineageRelation.lastStart(before).equals(LineageRelation.lastStart(lineage))) {
@@ -563,6 +571,10 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                 .anyMatch(known -> known.getIncarnation().equals(self.getIncarnation())
                         && LineageRelation.lastStart(known).getId() == startId());
         if (isRemembered && !LineageRelation.hasPartner(store.own(), peer.getIncarnation())) {
+            // Witnesses decide by the size of the branch. If it grew meanwhile, each side could give way to the other.
+            if (ownWitnessHeardMs.values().stream().anyMatch(heardMs -> prober.nowMs() - heardMs < WITNESS_MS)) {
+                return false;
+            }
             store.addPartner(peer.getIncarnation());
             schedule.requireComplete(peer.getNodeId());
             prober.probeNow(peer.getNodeId());

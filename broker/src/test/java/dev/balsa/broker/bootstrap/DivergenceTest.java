@@ -21,6 +21,8 @@ class DivergenceTest {
     /** Indexed by node id. */
     private final TestNode[] nodes = new TestNode[6];
 
+    private TestNode.Cluster cluster;
+
     @Test
     void smallerBranchIsQuarantined() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
@@ -40,6 +42,28 @@ class DivergenceTest {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 4)), 2, 3);
         connectAll();
         assertEquals(Map.of(4, Eviction.Cause.DIVERGED, 5, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    /** With one more partner, the branch would prevail over the witness for which node 2 has already given way. */
+    @Test
+    void branchDoesNotGrowOnceAWitnessHasSeenIt() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        nodes[3].probe(nodes[1]);
+        nodes[2].probe(nodes[3]);
+        nodes[5] = cluster.format(directory(5, 1), "live5");
+        connect(nodes[1], nodes[5]);
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void largerBranchAdmitsAWitnessThatHasGivenWay() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 4)), 2, 3);
+        nodes[4].probe(nodes[1]);
+        assertEquals(Map.of(4, Eviction.Cause.DIVERGED), evictions());
+        nodes[4] = cluster.format(directory(4, 1), "live4");
+        connect(nodes[1], nodes[4]);
+        assertTrue(nodes[1].admits(nodes[4]));
     }
 
     /** The witness ignores requests from a new address until it has probed that address itself. */
@@ -176,7 +200,7 @@ class DivergenceTest {
     }
 
     private void form(List<List<Integer>> groups) throws IOException {
-        TestNode.Cluster cluster = new TestNode.Cluster(groups);
+        cluster = new TestNode.Cluster(groups);
         for (int id = 1; id <= 5; id++) {
             nodes[id] = cluster.format(directory(id, 0), "live" + id);
         }
