@@ -2,6 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Supplier;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
 public final class BrokerLiveness implements LiveBrokers {
     private final ConcurrentMap<Integer, Long> lastHeartbeatNanos = new ConcurrentHashMap<>();
     private final ConcurrentMap<Integer, BrokerCapacity> capacities = new ConcurrentHashMap<>();
+    private final Set<Integer> withoutDivergence = ConcurrentHashMap.newKeySet();
     private final Supplier<BrokerCapacity> ownCapacity;
     private final MonotonicClock clock;
     private final long timeoutNanos;
@@ -34,6 +36,7 @@ public final class BrokerLiveness implements LiveBrokers {
      */
     void onBecomeLeader() {
         lastHeartbeatNanos.clear();
+        withoutDivergence.clear();
         leadingSinceNanos = clock.nanos();
     }
 
@@ -43,6 +46,20 @@ public final class BrokerLiveness implements LiveBrokers {
 
     public void onCapacityReported(int brokerId, BrokerCapacity capacity) {
         capacities.put(brokerId, capacity);
+    }
+
+    /** @param mayHaveDivergence true if the broker reports a divergence, or has yet to report on a new start */
+    public void onDivergenceReported(int brokerId, boolean mayHaveDivergence) {
+        if (mayHaveDivergence) {
+            withoutDivergence.remove(brokerId);
+        } else {
+            withoutDivergence.add(brokerId);
+        }
+    }
+
+    @Override
+    public boolean mayHaveDivergence(int brokerId) {
+        return isAlive(brokerId) && !withoutDivergence.contains(brokerId);
     }
 
     @Override

@@ -11,6 +11,11 @@ interface LiveBrokers {
         return BrokerCapacity.UNLIMITED;
     }
 
+    /** Returns whether the broker runs and has not confirmed that it has no unresolved divergence. */
+    default boolean mayHaveDivergence(int brokerId) {
+        return false;
+    }
+
     /** Returns whether the controller took over so recently that running brokers may not have contacted it yet. */
     default boolean isInGracePeriod() {
         return false;

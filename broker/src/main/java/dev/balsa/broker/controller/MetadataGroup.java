@@ -9,6 +9,7 @@ import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFormatException;
@@ -66,7 +67,7 @@ public final class MetadataGroup implements Controller {
     private @Nullable PlanInputs planned;
 
     /** The version also changes with the leader. */
-    private record PlanInputs(long version, List<Integer> alive, Configuration configuration) {}
+    private record PlanInputs(long version, List<Integer> alive, List<Integer> diverged, Configuration configuration) {}
 
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataDependencies dependencies) {
@@ -132,6 +133,9 @@ public final class MetadataGroup implements Controller {
                 image.version(),
                 image.brokers().keySet().stream()
                         .filter(dependencies.liveness()::isAlive)
+                        .toList(),
+                image.membership().brokersIn(BrokerState.DECOMMISSIONING).stream()
+                        .filter(dependencies.liveness()::mayHaveDivergence)
                         .toList(),
                 configuration);
         if (inputs.equals(planned) && advancing.state() == Future.State.SUCCESS) {

@@ -72,7 +72,9 @@ final class MoveScheduler {
         }
         List<MetadataRecord> records = new ArrayList<>();
         for (BrokerRegistration broker : image.brokers().values()) {
+            // A divergence would leave health with its broker, whose data directories the operator then deletes.
             if (goals.isDecommissioning(broker.id())
+                    && !live.mayHaveDivergence(broker.id())
                     && !command.metadataMembers().contains(broker.id())
                     && !holdsReplicas(image, broker.id())) {
                 goals = goals.withDecommissioned(broker.replicaId());

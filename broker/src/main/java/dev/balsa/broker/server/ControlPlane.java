@@ -156,7 +156,9 @@ final class ControlPlane {
                 leaders,
                 peers.control,
                 () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
-                machines::capacity);
+                machines::capacity,
+                () -> !node.divergences().isEmpty()
+                        || !machines.halts.diverged().reports().isEmpty());
         session = new BrokerSession(
                 identity.brokerId(),
                 registration,

@@ -3,6 +3,7 @@ package dev.balsa.chaos.scripted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.AddControllerRequest;
 import dev.balsa.proto.v1.ClusterBroker;
@@ -13,6 +14,10 @@ import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.QuorumReplica;
 import dev.balsa.proto.v1.RemoveControllerRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -76,6 +81,49 @@ class ControllerReplacementTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void partnerThatHasReplacedTheRestoredControllerIsQuarantined(boolean restartsBeforeItMeetsAWitness) {
+        forkAndQuarantineThirdNode(restartsBeforeItMeetsAWitness);
+        cluster.eventually(() -> cluster.via(2).produce("kept", 0, "after"));
+    }
+
+    /** The quarantine may hold the only copy of acknowledged records, and its report would leave with the broker. */
+    @Test
+    void decommissionWaitsUntilTheOperatorHasResolvedADivergence() {
+        forkAndQuarantineThirdNode(false);
+        operatorBroker = 2;
+        cluster.eventually(() -> assertEquals(
+                List.of("DIVERGED"),
+                cluster.via(2).health().getProblemsList().stream()
+                        .map(problem -> problem.getKind())
+                        .distinct()
+                        .toList()));
+        steps.awaitReady(3);
+
+        decommission(3);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+        cluster.kill(2);
+        cluster.start(2);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+
+        assertEquals("the broker was decommissioned", cluster.broker(3).exitsAfter(this::removeQuarantineOfThirdNode));
+    }
+
+    private void removeQuarantineOfThirdNode() {
+        ScriptedBroker broker = cluster.broker(3);
+        try {
+            broker.disk().rename(broker.path("quarantine"), Path.of("/reviewed"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void awaitDivergenceOfThirdNode() {
+        cluster.eventually(() -> assertTrue(cluster.via(2).health().getProblemsList().stream()
+                .anyMatch(problem -> problem.getKind().equals("DIVERGED") && problem.getBrokerId() == 3)));
+    }
+
+    private void forkAndQuarantineThirdNode(boolean restartsBeforeItMeetsAWitness) {
         cluster.startAll();
         awaitMembers(1, List.of(1, 2, 3, 4), List.of(1));
         cluster.kill(1, 3);
@@ -99,7 +147,6 @@ class ControllerReplacementTest {
         cluster.await(
                 "node 3 reports its forked metadata log",
                 () -> !cluster.broker(3).node().divergences().isEmpty());
-        cluster.eventually(() -> cluster.via(2).produce("kept", 0, "after"));
     }
 
     private void replaceFirstControllerWith(int id) {

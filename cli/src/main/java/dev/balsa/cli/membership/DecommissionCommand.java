@@ -6,6 +6,8 @@ import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
+import dev.balsa.client.admin.ClusterDescription;
+import dev.balsa.client.admin.MembershipDescription;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -39,7 +41,7 @@ final class DecommissionCommand extends AdminCommand {
                 admin,
                 terminal,
                 options -> admin.membership().decommission(broker, options),
-                status -> !status.decommissioning().contains(broker))) {
+                status -> hasEnded(admin, status))) {
             awaitRemoval(admin);
             if (terminal.isJson()) {
                 MembershipView.showStatus(admin.membership().describe(false), terminal);
@@ -47,6 +49,24 @@ final class DecommissionCommand extends AdminCommand {
                 terminal.line("broker " + broker + " is decommissioned");
             }
         }
+    }
+
+    /** A divergence ends only when an operator resolves it, so the command does not wait for that. */
+    private boolean hasEnded(BalsaAdmin admin, MembershipDescription status) {
+        if (!status.decommissioning().contains(broker)) {
+            return true;
+        }
+        if (status.remainingMoves() == 0) {
+            for (ClusterDescription.Problem problem : admin.describeCluster().problems()) {
+                if (problem.kind().equals("DIVERGED") && problem.broker() == broker) {
+                    throw new CommandFailure(
+                            ExitCode.CONFLICT,
+                            "the decommission is waiting, because " + problem.message(),
+                            "resolve the divergence; the decommission then completes by itself");
+                }
+            }
+        }
+        return false;
     }
 
     /** The broker that responds may learn of the removal a moment after the controller. */

@@ -53,6 +53,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -83,19 +84,25 @@ public final class ControllerPeers implements ControllerLink {
     private final PeerCalls peers;
     private final Supplier<List<Integer>> controllers;
     private final Supplier<BrokerCapacity> capacity;
+    private final BooleanSupplier hasDivergence;
 
-    /** @param controllers supplies the broker ids of the controllers, as far as this broker knows them */
+    /**
+     * @param controllers supplies the broker ids of the controllers, as far as this broker knows them
+     * @param hasDivergence whether this broker's health reports {@code DIVERGED}
+     */
     public ControllerPeers(
             Local local,
             KnownLeaders leaders,
             PeerCalls peers,
             Supplier<List<Integer>> controllers,
-            Supplier<BrokerCapacity> capacity) {
+            Supplier<BrokerCapacity> capacity,
+            BooleanSupplier hasDivergence) {
         this.local = local;
         this.leaders = leaders;
         this.peers = peers;
         this.controllers = controllers;
         this.capacity = capacity;
+        this.hasDivergence = hasDivergence;
     }
 
     /** Serves the requests of all brokers, including this one. */
@@ -126,6 +133,7 @@ public final class ControllerPeers implements ControllerLink {
                 .setMaxFeatureLevel(registration.features().max())
                 .setMaxReplicas(capacity.get().maxReplicas())
                 .setMaxPartitions(capacity.get().maxPartitions())
+                .setHasDivergence(hasDivergence.getAsBoolean())
                 .build();
         return call(ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
                 .thenApply(response -> response.getAliveList());
@@ -221,6 +229,7 @@ public final class ControllerPeers implements ControllerLink {
     private CompletableFuture<RegisterBrokerResponse> onRegisterBroker(
             PeerHandlers.Call call, RegisterBrokerRequest request) throws FailureException {
         BrokerRegistration registration = registration(request.getRegistration());
+        local.liveness().onDivergenceReported(registration.id(), /* mayHaveDivergence= */ true);
         return submit(call, new RegisterBroker(registration)).thenApply(reply -> {
             local.liveness().onHeartbeat(registration.id());
             return RegisterBrokerResponse.newBuilder()
@@ -245,6 +254,7 @@ public final class ControllerPeers implements ControllerLink {
             return Futures.failed(
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
+        local.liveness().onDivergenceReported(known.id(), request.getHasDivergence());
         local.liveness().onHeartbeat(request.getBrokerId());
 
         local.liveness()
