@@ -390,7 +390,10 @@ public final class Node implements AutoCloseable {
         if (!wasRunning) {
             throw DecommissionMarker.rejection(settings.dataDirectories());
         }
-        LOG.info("This broker has been decommissioned and stops. Its data directories can be deleted");
+        // The controller does not wait for the divergence of a broker whose heartbeats it has missed.
+        divergences.forEach(LOG::error);
+        LOG.info("This broker has been decommissioned and stops. Save what you need from quarantine/ and orphans/,"
+                + " if they exist, and then delete its data directories");
         dependencies.platform().runDetached("balsa-decommission", () -> end.accept("the broker was decommissioned"));
     }
 
