@@ -19,7 +19,7 @@ DESCRIPTOR = _pool.Default().AddSerializedFile(
     b"\"A\n\023DrainBrokerResponse\022*\n\006status\030\001 \001(\v2\032.balsa.v1.MembershipStatus"
     b"\"Q\n\024UndrainBrokerRequest\022\021\n\tbroker_id\030\001 \001(\005\022\022\n\nno_forward\030\002 \001(\b\022\022\n\ncluster_id\030\003 \001(\t"
     b"\"C\n\025UndrainBrokerResponse\022*\n\006status\030\001 \001(\v2\032.balsa.v1.MembershipStatus"
-    b"\"\263\001\n\031DecommissionBrokerRequest\022\021\n\tbroker_id\030\001 \001(\005\022&\n\031throttle_bytes_per_second\030\002 \001(\003H\000\210\001\001\022\025\n\rvalidate_only\030\003 \001(\b\022\022\n\nno_forward\030\004 \001(\b\022\022\n\ncluster_id\030\005 \001(\tB\034\n\032_throttle_bytes_per_second"
+    b"\"\302\001\n\031DecommissionBrokerRequest\022\021\n\tbroker_id\030\001 \001(\005\022&\n\031throttle_bytes_per_second\030\002 \001(\003H\000\210\001\001\022\025\n\rvalidate_only\030\003 \001(\b\022\022\n\nno_forward\030\004 \001(\b\022\022\n\ncluster_id\030\005 \001(\t\022\r\n\005force\030\006 \001(\bB\034\n\032_throttle_bytes_per_second"
     b"\"H\n\032DecommissionBrokerResponse\022*\n\006status\030\001 \001(\v2\032.balsa.v1.MembershipStatus"
     b"\"Q\n\024AddControllerRequest\022\021\n\tbroker_id\030\001 \001(\005\022\022\n\nno_forward\030\002 \001(\b\022\022\n\ncluster_id\030\003 \001(\t"
     b"\"C\n\025AddControllerResponse\022*\n\006status\030\001 \001(\v2\032.balsa.v1.MembershipStatus"

@@ -77,7 +77,8 @@ class DecommissionBrokerRequest(_message.Message):
     validate_only: bool
     no_forward: bool
     cluster_id: str
-    def __init__(self, *, broker_id: int | None = ..., throttle_bytes_per_second: int | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ...) -> None: ...
+    force: bool
+    def __init__(self, *, broker_id: int | None = ..., throttle_bytes_per_second: int | None = ..., validate_only: bool | None = ..., no_forward: bool | None = ..., cluster_id: str | None = ..., force: bool | None = ...) -> None: ...
 
 class DecommissionBrokerResponse(_message.Message):
     status: MembershipStatus

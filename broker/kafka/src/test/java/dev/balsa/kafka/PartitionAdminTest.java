@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -277,6 +278,26 @@ class PartitionAdminTest {
         assertFails(Errors.BROKER_ID_NOT_REGISTERED, admin.unregisterBroker(9).all());
         admin.addRaftVoter(id, directory, listeners).all().get();
         eventually(() -> assertEquals(3, quorum().voters().size()));
+    }
+
+    @Test
+    void doesNotUnregisterABrokerThatHadReportedADivergence(@TempDir Path directory) throws Exception {
+        try (var three = new KafkaTestCluster(directory, 3, Map.of());
+                Admin operator = three.admin(Map.of())) {
+            int id = operator.describeMetadataQuorum().quorumInfo().get().leaderId() % 3 + 1;
+            three.stop(id);
+            Path quarantine = Files.createDirectories(directory.resolve("broker-" + id + "/quarantine/1"));
+            Files.writeString(quarantine.resolve("balsa.properties"), "");
+            Files.writeString(quarantine.resolve("reason.txt"), "DIVERGED");
+            three.start(id);
+            three.awaitReady();
+            three.stop(id);
+            eventually(() -> {
+                var rejection = assertThrows(
+                        ExecutionException.class, operator.unregisterBroker(id).all()::get);
+                assertTrue(rejection.getMessage().contains("--force"), rejection.getMessage());
+            });
+        }
     }
 
     @Test

@@ -17,32 +17,33 @@ import java.util.stream.Stream;
  *
  * @param groups the voters of each such group
  * @param includesMetadataLog whether the metadata log is one of them
- * @param branchSize the restored directory and its partners
+ * @param branchSize the nodes of the branch. A partner that has returned with an empty directory counts once.
  */
 record Divergence(List<List<ReplicaId>> groups, boolean includesMetadataLog, int branchSize) {
     /**
      * Considers all partitions and not only the local ones, so that every witness reaches the same result.
      *
-     * @param restored an incarnation, as are the partners
+     * @param restored an incarnation
      */
-    static Divergence of(String restored, Set<String> partners, RollbackDetector.Host witness) {
-        return of(restored, partners, witness.voterSets().stream(), witness);
+    static Divergence of(String restored, LineageRelation.Forked fork, RollbackDetector.Host witness) {
+        return of(restored, fork, witness.voterSets().stream(), witness);
     }
 
     /**
      * As a partner sees it. A partition whose voters are all in the branch does not count, since the partner may have
      * its last copy. The metadata log always counts: the restored node may once have been its only voter.
      */
-    static Divergence ofPartner(String restored, Set<String> partners, RollbackDetector.Host partner) {
+    static Divergence ofPartner(String restored, LineageRelation.Forked fork, RollbackDetector.Host partner) {
         return of(
                 restored,
-                partners,
-                partner.voterSets().stream().filter(voters -> hasVoterOutsideBranch(voters, partners)),
+                fork,
+                partner.voterSets().stream().filter(voters -> hasVoterOutsideBranch(voters, fork.partners())),
                 partner);
     }
 
     private static Divergence of(
-            String restored, Set<String> partners, Stream<List<ReplicaId>> local, RollbackDetector.Host host) {
+            String restored, LineageRelation.Forked fork, Stream<List<ReplicaId>> local, RollbackDetector.Host host) {
+        Set<String> partners = fork.partners();
         if (partners.isEmpty()) {
             return new Divergence(List.of(), false, 1);
         }
@@ -57,7 +58,7 @@ record Divergence(List<List<ReplicaId>> groups, boolean includesMetadataLog, int
                         count(voters, Set.of(restored)) == 1 && 1 + count(voters, partners) > voters.size() / 2)
                 .distinct()
                 .toList();
-        return new Divergence(groups, controllers.stream().anyMatch(groups::contains), 1 + partners.size());
+        return new Divergence(groups, controllers.stream().anyMatch(groups::contains), 1 + fork.partnerNodes());
     }
 
     /** Returns whether the witnesses give way, since they are at most half of the nodes. Otherwise the branch does. */

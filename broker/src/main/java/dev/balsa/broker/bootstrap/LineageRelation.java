@@ -3,6 +3,7 @@ package dev.balsa.broker.bootstrap;
 import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -19,12 +20,14 @@ sealed interface LineageRelation {
      * The presented lineage has a start that began without something that is remembered.
      *
      * @param partners incarnations that could exchange Raft messages with the directory since that start
+     * @param partnerNodes the number of distinct node ids of those partners
      * @param hadControllerMajority the directory and those partners have been a majority of the controllers, even if
      *     these have changed since
      * @param later the presented branch is the restored copy: it began after the remembered one, or at a lower journal
      *     position than a remembered one without partners
      */
-    record Forked(Set<String> partners, boolean hadControllerMajority, boolean later) implements LineageRelation {}
+    record Forked(Set<String> partners, int partnerNodes, boolean hadControllerMajority, boolean later)
+            implements LineageRelation {}
 
     static LineageRelation of(DirectoryLineage remembered, DirectoryLineage presented) {
         DirectoryStart first = remembered.getStarts(0);
@@ -66,8 +69,12 @@ sealed interface LineageRelation {
     }
 
     private static Forked forkedAt(DirectoryStart start, DirectoryLineage presented, boolean later) {
-        return new Forked(
-                partnersSince(presented, start), presented.getControllerMajorityStart() >= start.getNumber(), later);
+        Set<String> partners = partnersSince(presented, start);
+        Map<String, Integer> shared = presented.getSharedNodeIdsMap();
+        List<Integer> ids =
+                partners.stream().filter(shared::containsKey).map(shared::get).toList();
+        int nodes = partners.size() - ids.size() + Set.copyOf(ids).size();
+        return new Forked(partners, nodes, presented.getControllerMajorityStart() >= start.getNumber(), later);
     }
 
     private static Set<String> partnersSince(DirectoryLineage lineage, DirectoryStart start) {

@@ -66,7 +66,7 @@ public final class LineageStore {
         }
         Map.copyOf(own.getPartnersMap()).forEach((partner, last) -> {
             if (last <= number - MAX_STARTS) {
-                own.removePartners(partner);
+                own.removePartners(partner).removeSharedNodeIds(partner);
             }
         });
         LineageStore store = new LineageStore(file, state.build(), positions);
@@ -139,6 +139,11 @@ public final class LineageStore {
                     merged.putPartners(partner, number);
                 }
             });
+            known.getSharedNodeIdsMap().forEach((partner, nodeId) -> {
+                if (merged.containsPartners(partner)) {
+                    merged.putSharedNodeIds(partner, nodeId);
+                }
+            });
         }
         DirectoryLineage latest = merged.build();
         if (!latest.equals(known)) {
@@ -151,10 +156,17 @@ public final class LineageStore {
     }
 
     /** Records that this start may exchange Raft messages with the directory of this incarnation. */
-    synchronized void addPartner(String incarnation) {
-        own = own.toBuilder()
-                .putPartners(incarnation, LineageRelation.lastStart(own).getNumber())
-                .build();
+    synchronized void addPartner(int nodeId, String incarnation) {
+        DirectoryLineage.Builder changed = own.toBuilder()
+                .putPartners(incarnation, LineageRelation.lastStart(own).getNumber());
+        for (DirectoryLineage other : peers.values()) {
+            if (other.getNodeId() == nodeId
+                    && !other.getIncarnation().equals(incarnation)
+                    && own.containsPartners(other.getIncarnation())) {
+                changed.putSharedNodeIds(other.getIncarnation(), nodeId).putSharedNodeIds(incarnation, nodeId);
+            }
+        }
+        own = changed.build();
         digest = OptionalLong.empty();
         dirty = true;
     }

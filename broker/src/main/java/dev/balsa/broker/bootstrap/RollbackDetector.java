@@ -496,7 +496,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
-        Divergence divergence = Divergence.of(restored.getIncarnation(), fork.partners(), host);
+        Divergence divergence = Divergence.of(restored.getIncarnation(), fork, host);
         if (divergence.branchPrevails(targets().size() + 1)) {
             evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
         }
@@ -506,8 +506,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     private boolean hasDivergedWith(DirectoryLineage restored, LineageRelation.Forked fork) {
         // Both sides may have replaced the restored controller since. Only its own record then shows the majority.
         return (fork.hadControllerMajority() && !fork.partners().isEmpty())
-                || Divergence.ofPartner(restored.getIncarnation(), fork.partners(), host)
-                        .affects(self.getIncarnation());
+                || Divergence.ofPartner(restored.getIncarnation(), fork, host).affects(self.getIncarnation());
     }
 
     /**
@@ -575,7 +574,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
             if (ownWitnessHeardMs.values().stream().anyMatch(heardMs -> prober.nowMs() - heardMs < WITNESS_MS)) {
                 return false;
             }
-            store.addPartner(peer.getIncarnation());
+            store.addPartner(peer.getNodeId(), peer.getIncarnation());
             schedule.requireComplete(peer.getNodeId());
             prober.probeNow(peer.getNodeId());
         }

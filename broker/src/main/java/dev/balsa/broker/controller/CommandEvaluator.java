@@ -138,6 +138,7 @@ final class CommandEvaluator {
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
             case ControllerCommand.CancelReassignment cancel -> ReassignmentControl.cancel(image, cancel);
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
+            case ControllerCommand.ReportDivergence report -> MembershipControl.recordDivergence(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), settings.featureLevels());
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case ControllerCommand.ChangeBackups change -> changeBackups(image, change);

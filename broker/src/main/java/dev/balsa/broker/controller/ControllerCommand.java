@@ -169,6 +169,9 @@ public sealed interface ControllerCommand {
         }
     }
 
+    /** Records whether a broker reports a divergence. Has no effect unless this data directory is registered. */
+    record ReportDivergence(ReplicaId broker, boolean hasDivergence) implements ControllerCommand {}
+
     /** Raises the feature level, if every registered broker supports the new one. */
     record RaiseFeatureLevel(int level) implements ControllerCommand {}
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -64,6 +65,18 @@ final class MembershipControl {
         return new MembershipControl(image, initialControllers, command.survey()).decide(command, live, settings);
     }
 
+    static CommandDecision recordDivergence(MetadataImage image, ControllerCommand.ReportDivergence report) {
+        BrokerRegistration known = image.broker(report.broker().brokerId());
+        ClusterMembership changed = known != null && known.replicaId().equals(report.broker())
+                ? image.membership()
+                        .withDivergences(
+                                image.membership().divergences().withReport(known.id(), report.hasDivergence()))
+                : image.membership();
+        return new CommandDecision(
+                changed.equals(image.membership()) ? List.of() : List.of(MetadataRecords.membershipChanged(changed)),
+                new CommandResult.ClusterChanged());
+    }
+
     private CommandDecision decide(
             ControllerCommand.ChangeMembership command, LiveBrokers live, ControllerSettings settings)
             throws FailureException {
@@ -71,7 +84,12 @@ final class MembershipControl {
             case MembershipRequest.Describe() -> goals;
             case MembershipRequest.Drain(int id, boolean force) -> drain(id, force);
             case MembershipRequest.Undrain(int id) -> undrain(id, settings);
-            case MembershipRequest.Decommission(int id, OptionalLong throttle) -> throttled(decommission(id), throttle);
+            case MembershipRequest.Decommission(int id, OptionalLong throttle, boolean force) -> {
+                ClusterMembership leaving = throttled(decommission(id), throttle);
+                yield force && leaving.isDecommissioning(id)
+                        ? leaving.withDivergences(goals.divergences().withForce(id, true))
+                        : leaving;
+            }
             case MembershipRequest.AddController(int id) -> addController(id);
             case MembershipRequest.RemoveController(int id) -> removeController(id);
             case MembershipRequest.Rebalance(OptionalLong throttle) -> throttled(rebalance(), throttle);
@@ -129,7 +147,8 @@ final class MembershipControl {
 
     private ClusterMembership undrain(int id, ControllerSettings settings) throws FailureException {
         requireBroker(id);
-        ClusterMembership changed = goals.withState(id, BrokerState.ACTIVE);
+        ClusterMembership changed = goals.withState(id, BrokerState.ACTIVE)
+                .withDivergences(goals.divergences().withForce(id, false));
         if (goals.isDecommissioning(id)) {
             revert(
                     changed,

@@ -17,7 +17,12 @@ public sealed interface MembershipRequest {
     /** Ends a drain or a decommission. */
     record Undrain(int brokerId) implements MembershipRequest {}
 
-    record Decommission(int brokerId, OptionalLong throttle) implements MembershipRequest {}
+    /** @param force also if the broker is down and had reported a divergence */
+    record Decommission(int brokerId, OptionalLong throttle, boolean force) implements MembershipRequest {
+        public Decommission(int brokerId, OptionalLong throttle) {
+            this(brokerId, throttle, false);
+        }
+    }
 
     record AddController(int brokerId) implements MembershipRequest {}
 

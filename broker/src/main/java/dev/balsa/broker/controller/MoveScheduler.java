@@ -74,6 +74,7 @@ final class MoveScheduler {
         for (BrokerRegistration broker : image.brokers().values()) {
             // A divergence would leave health with its broker, whose data directories the operator then deletes.
             if (goals.isDecommissioning(broker.id())
+                    && !goals.divergences().blocksRemoval(broker.id())
                     && !live.mayHaveDivergence(broker.id())
                     && !command.metadataMembers().contains(broker.id())
                     && !holdsReplicas(image, broker.id())) {

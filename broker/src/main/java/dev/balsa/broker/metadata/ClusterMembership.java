@@ -5,6 +5,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -27,13 +28,14 @@ public record ClusterMembership(
         List<Integer> controllers,
         SortedMap<Integer, BrokerState> states,
         SortedSet<ReplicaId> decommissioned,
+        Divergences divergences,
         boolean rebalancing,
         SortedMap<UUID, Integer> resizing,
         SortedSet<UUID> fixedSize,
         long throttleBytesPerSecond) {
 
     public static final ClusterMembership INITIAL = new ClusterMembership(
-            List.of(), new TreeMap<>(), new TreeSet<>(), false, new TreeMap<>(), new TreeSet<>(), 0);
+            List.of(), new TreeMap<>(), new TreeSet<>(), Divergences.NONE, false, new TreeMap<>(), new TreeSet<>(), 0);
 
     public ClusterMembership {
         controllers = List.copyOf(controllers);
@@ -68,7 +70,7 @@ public record ClusterMembership(
 
     public ClusterMembership withControllers(List<Integer> ids) {
         return new ClusterMembership(
-                ids, states, decommissioned, rebalancing, resizing, fixedSize, throttleBytesPerSecond);
+                ids, states, decommissioned, divergences, rebalancing, resizing, fixedSize, throttleBytesPerSecond);
     }
 
     public ClusterMembership withState(int brokerId, BrokerState state) {
@@ -76,7 +78,14 @@ public record ClusterMembership(
         changed.put(brokerId, state);
         changed.remove(brokerId, BrokerState.ACTIVE);
         return new ClusterMembership(
-                controllers, changed, decommissioned, rebalancing, resizing, fixedSize, throttleBytesPerSecond);
+                controllers,
+                changed,
+                decommissioned,
+                divergences,
+                rebalancing,
+                resizing,
+                fixedSize,
+                throttleBytesPerSecond);
     }
 
     public ClusterMembership withDecommissioned(ReplicaId directory) {
@@ -86,15 +95,28 @@ public record ClusterMembership(
                 controllers,
                 withState(directory.brokerId(), BrokerState.ACTIVE).states(),
                 all,
+                divergences.withReport(directory.brokerId(), false).withForce(directory.brokerId(), false),
                 rebalancing,
                 resizing,
                 fixedSize,
                 throttleBytesPerSecond);
     }
 
+    public ClusterMembership withDivergences(Divergences changed) {
+        return new ClusterMembership(
+                controllers, states, decommissioned, changed, rebalancing, resizing, fixedSize, throttleBytesPerSecond);
+    }
+
     public ClusterMembership withRebalancing(boolean inProgress) {
         return new ClusterMembership(
-                controllers, states, decommissioned, inProgress, resizing, fixedSize, throttleBytesPerSecond);
+                controllers,
+                states,
+                decommissioned,
+                divergences,
+                inProgress,
+                resizing,
+                fixedSize,
+                throttleBytesPerSecond);
     }
 
     public ClusterMembership withResizing(Map<UUID, Integer> factors) {
@@ -102,6 +124,7 @@ public record ClusterMembership(
                 controllers,
                 states,
                 decommissioned,
+                divergences,
                 rebalancing,
                 new TreeMap<>(factors),
                 fixedSize,
@@ -112,12 +135,12 @@ public record ClusterMembership(
         SortedSet<UUID> all = new TreeSet<>(fixedSize);
         all.add(topicId);
         return new ClusterMembership(
-                controllers, states, decommissioned, rebalancing, resizing, all, throttleBytesPerSecond);
+                controllers, states, decommissioned, divergences, rebalancing, resizing, all, throttleBytesPerSecond);
     }
 
     public ClusterMembership withThrottle(long bytesPerSecond) {
         return new ClusterMembership(
-                controllers, states, decommissioned, rebalancing, resizing, fixedSize, bytesPerSecond);
+                controllers, states, decommissioned, divergences, rebalancing, resizing, fixedSize, bytesPerSecond);
     }
 
     static ClusterMembership of(MembershipChanged message) {
@@ -131,6 +154,7 @@ public record ClusterMembership(
                 message.getControllersList(),
                 states,
                 new TreeSet<>(Ids.replicas(message.getDecommissionedList())),
+                new Divergences(Set.copyOf(message.getDivergedList()), Set.copyOf(message.getForcedList())),
                 message.getRebalancing(),
                 resizing,
                 new TreeSet<>(message.getFixedSizeList().stream().map(Ids::uuid).toList()),
@@ -143,6 +167,8 @@ public record ClusterMembership(
                 .addAllDrained(brokersIn(BrokerState.DRAINED))
                 .addAllDecommissioning(brokersIn(BrokerState.DECOMMISSIONING))
                 .addAllDecommissioned(Ids.toMessages(decommissioned))
+                .addAllDiverged(divergences.reported())
+                .addAllForced(divergences.forced())
                 .setRebalancing(rebalancing)
                 .setThrottleBytesPerSecond(throttleBytesPerSecond);
         resizing.forEach((id, factor) ->

@@ -13,6 +13,7 @@ import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.DivergenceHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.HealthPeers;
+import dev.balsa.broker.cluster.health.LastDivergenceHealth;
 import dev.balsa.broker.cluster.health.LoadMonitor;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.health.ObjectStoreHealth;
@@ -157,7 +158,7 @@ final class ControlPlane {
                 peers.control,
                 () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
                 machines::capacity,
-                () -> !node.divergences().isEmpty()
+                () -> node.hasDivergedQuarantine()
                         || !machines.halts.diverged().reports().isEmpty());
         session = new BrokerSession(
                 identity.brokerId(),
@@ -182,7 +183,8 @@ final class ControlPlane {
                 reports,
                 replication.host::wakeListeners);
         var objectStore = new ObjectStoreHealth(context.objects(), monitors.storeUsers);
-        monitors.healthChecks.addAll(List.of(new DivergenceHealth(node::divergences), conditions, load, objectStore));
+        monitors.healthChecks.addAll(List.of(
+                new DivergenceHealth(node::divergences), new LastDivergenceHealth(), conditions, load, objectStore));
         DeploymentChecks.register(context, node.security(), metadata, addresses);
         monitors.metrics.add(new ConditionMetrics(conditions::conditions));
         monitors.metrics.add(load);

@@ -155,6 +155,11 @@ public final class Node implements AutoCloseable {
                         .toList();
     }
 
+    /** Unlike {@link #divergences}, this ignores peers: a copy elsewhere says nothing about this node's own data. */
+    boolean hasDivergedQuarantine() {
+        return !divergences.isEmpty();
+    }
+
     /** Returns whether the node has ended because its data directory was decommissioned. */
     boolean isDecommissioned() {
         return decommissioned;
@@ -390,7 +395,7 @@ public final class Node implements AutoCloseable {
         if (!wasRunning) {
             throw DecommissionMarker.rejection(settings.dataDirectories());
         }
-        // The controller does not wait for the divergence of a broker whose heartbeats it has missed.
+        // The operator may have forced the decommission, or the controller may never have received the report.
         divergences.forEach(LOG::error);
         LOG.info("This broker has been decommissioned and stops. Save what you need from quarantine/ and orphans/,"
                 + " if they exist, and then delete its data directories");

@@ -56,6 +56,21 @@ class DivergenceTest {
         assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
     }
 
+    /** No witness has reached node 1, so it records the new directory of node 2 as a further partner. */
+    @Test
+    void partnerThatReturnsFromItsQuarantineCountsOnce() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        nodes[2].probe(nodes[3]);
+        assertEquals(Map.of(2, Eviction.Cause.DIVERGED), evictions());
+        nodes[1] = nodes[1].restart();
+        nodes[2] = cluster.format(directory(2, 1), "live2");
+        connect(nodes[1], nodes[2]);
+        assertTrue(nodes[1].admits(nodes[2]));
+
+        connect(nodes[1], nodes[3], nodes[4], nodes[5]);
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK), evictions());
+    }
+
     @Test
     void largerBranchAdmitsAWitnessThatHasGivenWay() throws IOException {
         restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 4)), 2, 3);

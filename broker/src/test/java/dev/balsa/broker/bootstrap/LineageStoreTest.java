@@ -57,7 +57,7 @@ class LineageStoreTest {
         start(disk);
         position = 100;
         assertEquals(
-                new LineageRelation.Forked(Set.of(), false, true),
+                new LineageRelation.Forked(Set.of(), 0, false, true),
                 LineageRelation.of(remembered, start(disk).own()));
     }
 

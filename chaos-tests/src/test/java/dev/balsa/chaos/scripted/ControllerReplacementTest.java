@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
 import dev.balsa.proto.v1.QuorumReplica;
 import dev.balsa.proto.v1.RemoveControllerRequest;
+import dev.balsa.proto.v1.UndrainBrokerRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -88,6 +89,57 @@ class ControllerReplacementTest {
     /** The quarantine may hold the only copy of acknowledged records, and its report would leave with the broker. */
     @Test
     void decommissionWaitsUntilTheOperatorHasResolvedADivergence() {
+        awaitOnlyAQuarantineOnThirdNode();
+
+        decommission(3, /* force= */ true);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+        cluster.kill(2);
+        cluster.start(2);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+
+        assertEquals("the broker was decommissioned", cluster.broker(3).exitsAfter(this::removeQuarantineOfThirdNode));
+    }
+
+    @Test
+    void decommissionWaitsForADivergedBrokerThatIsDownUnlessItIsForced() {
+        awaitOnlyAQuarantineOnThirdNode();
+        // The cancellation also ends the override.
+        decommission(3, /* force= */ true);
+        cluster.eventually(() -> membership()
+                .undrainBroker(UndrainBrokerRequest.newBuilder().setBrokerId(3).build()));
+        decommission(3);
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.kill(3);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+        cluster.kill(2);
+        cluster.start(2);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+
+        decommission(3, /* force= */ true);
+        cluster.eventually(() -> assertEquals(List.of(), cluster.via(2).health().getProblemsList()));
+    }
+
+    @Test
+    void divergenceEndsWhenTheBrokerReturnsWithoutItsQuarantine() {
+        awaitOnlyAQuarantineOnThirdNode();
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.kill(3);
+        awaitDivergenceOfThirdNode();
+        removeQuarantineOfThirdNode();
+        cluster.start(3);
+        steps.awaitReady(3);
+        cluster.advance(Duration.ofSeconds(5));
+
+        cluster.kill(3);
+        decommission(3);
+        cluster.eventually(() -> assertEquals(List.of(), cluster.via(2).health().getProblemsList()));
+    }
+
+    private void awaitOnlyAQuarantineOnThirdNode() {
         forkAndQuarantineThirdNode(false);
         operatorBroker = 2;
         cluster.eventually(() -> assertEquals(
@@ -97,16 +149,6 @@ class ControllerReplacementTest {
                         .distinct()
                         .toList()));
         steps.awaitReady(3);
-
-        decommission(3);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
-        cluster.kill(2);
-        cluster.start(2);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
-
-        assertEquals("the broker was decommissioned", cluster.broker(3).exitsAfter(this::removeQuarantineOfThirdNode));
     }
 
     private void removeQuarantineOfThirdNode() {
@@ -121,6 +163,7 @@ class ControllerReplacementTest {
     private void awaitDivergenceOfThirdNode() {
         cluster.eventually(() -> assertTrue(cluster.via(2).health().getProblemsList().stream()
                 .anyMatch(problem -> problem.getKind().equals("DIVERGED") && problem.getBrokerId() == 3)));
+        assertTrue(cluster.via(2).health().getBrokersList().stream().anyMatch(broker -> broker.getId() == 3));
     }
 
     private void forkAndQuarantineThirdNode(boolean restartsBeforeItMeetsAWitness) {
@@ -243,9 +286,15 @@ class ControllerReplacementTest {
     }
 
     private void decommission(int id) {
+        decommission(id, /* force= */ false);
+    }
+
+    private void decommission(int id, boolean force) {
         cluster.eventually(() -> membership()
-                .decommissionBroker(
-                        DecommissionBrokerRequest.newBuilder().setBrokerId(id).build()));
+                .decommissionBroker(DecommissionBrokerRequest.newBuilder()
+                        .setBrokerId(id)
+                        .setForce(force)
+                        .build()));
     }
 
     private MembershipServiceGrpc.MembershipServiceBlockingStub membership() {

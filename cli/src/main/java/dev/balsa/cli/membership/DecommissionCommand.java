@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -34,13 +35,16 @@ final class DecommissionCommand extends AdminCommand {
     @Parameters(paramLabel = "BROKER", description = "Broker id.")
     private int broker;
 
+    @Option(names = "--force", description = "Remove a broker that is down although it had reported a divergence.")
+    private boolean force;
+
     @Override
     protected void run() throws IOException {
         BalsaAdmin admin = admin();
         if (moves.run(
                 admin,
                 terminal,
-                options -> admin.membership().decommission(broker, options),
+                options -> admin.membership().decommission(broker, options, force),
                 status -> hasEnded(admin, status))) {
             awaitRemoval(admin);
             if (terminal.isJson()) {
@@ -57,8 +61,13 @@ final class DecommissionCommand extends AdminCommand {
             return true;
         }
         if (status.remainingMoves() == 0) {
-            for (ClusterDescription.Problem problem : admin.describeCluster().problems()) {
-                if (problem.kind().equals("DIVERGED") && problem.broker() == broker) {
+            ClusterDescription cluster = admin.describeCluster();
+            // A broker that does not respond lists no limits.
+            boolean isOverridden = force
+                    && cluster.brokers().stream()
+                            .anyMatch(one -> one.id() == broker && one.limits().isEmpty());
+            for (ClusterDescription.Problem problem : cluster.problems()) {
+                if (problem.kind().equals("DIVERGED") && problem.broker() == broker && !isOverridden) {
                     throw new CommandFailure(
                             ExitCode.CONFLICT,
                             "the decommission is waiting, because " + problem.message(),

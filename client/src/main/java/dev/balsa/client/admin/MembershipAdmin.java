@@ -76,11 +76,22 @@ public final class MembershipAdmin {
 
     /**
      * Moves all replicas off a running or dead broker that is not a controller, then removes it. Its data directory can
-     * never rejoin.
+     * never rejoin. The removal waits while health reports {@code DIVERGED} for the broker.
      */
     public MembershipDescription decommission(int brokerId, MoveOptions options) {
-        DecommissionBrokerRequest.Builder request =
-                DecommissionBrokerRequest.newBuilder().setBrokerId(brokerId).setValidateOnly(options.dryRun());
+        return decommission(brokerId, options, false);
+    }
+
+    /**
+     * Like {@link #decommission(int, MoveOptions)}.
+     *
+     * @param force remove a broker that is down although it had reported {@code DIVERGED}
+     */
+    public MembershipDescription decommission(int brokerId, MoveOptions options, boolean force) {
+        DecommissionBrokerRequest.Builder request = DecommissionBrokerRequest.newBuilder()
+                .setBrokerId(brokerId)
+                .setForce(force)
+                .setValidateOnly(options.dryRun());
         options.throttleBytesPerSecond().ifPresent(request::setThrottleBytesPerSecond);
         return description(calls.call(MembershipServiceGrpc.getDecommissionBrokerMethod(), request.build())
                 .getStatus());

@@ -221,6 +221,10 @@ public final class QuorumHandlers {
             throw Errors.INVALID_REQUEST.exception(
                     "node " + nodeId + " is running; stop it first, or run `balsa broker decommission " + nodeId + "`");
         }
+        if (request.api().metadata().divergenceBlocksRemoval(nodeId)) {
+            throw Errors.INVALID_REQUEST.exception("node " + nodeId + " has diverged and may hold the only copy of some"
+                    + " records; start it and resolve that, or run `balsa broker decommission " + nodeId + " --force`");
+        }
         return request.api()
                 .membership()
                 .decommission(

@@ -129,7 +129,7 @@ public final class MembershipApi {
             RequestContext context, DecommissionBrokerRequest request) {
         OptionalLong throttle =
                 CommonMessages.optional(request.hasThrottleBytesPerSecond(), request.getThrottleBytesPerSecond());
-        var change = new MembershipRequest.Decommission(request.getBrokerId(), throttle);
+        var change = new MembershipRequest.Decommission(request.getBrokerId(), throttle, request.getForce());
         return checked(context, change, request.getValidateOnly())
                 .thenApply(status -> DecommissionBrokerResponse.newBuilder()
                         .setStatus(status)

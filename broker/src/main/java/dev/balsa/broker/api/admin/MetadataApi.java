@@ -191,6 +191,11 @@ public final class MetadataApi {
         return metadata.image().broker(brokerId);
     }
 
+    /** Whether a broker's last report of a divergence would hold up its decommission. */
+    public boolean divergenceBlocksRemoval(int brokerId) {
+        return metadata.image().membership().divergences().blocksRemoval(brokerId);
+    }
+
     /** The active controller, or -1 if it is unknown. */
     public int controllerId() {
         return leaders.leader(RaftGroupId.METADATA).leaderId();

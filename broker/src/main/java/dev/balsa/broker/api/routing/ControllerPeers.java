@@ -88,7 +88,7 @@ public final class ControllerPeers implements ControllerLink {
 
     /**
      * @param controllers supplies the broker ids of the controllers, as far as this broker knows them
-     * @param hasDivergence whether this broker's health reports {@code DIVERGED}
+     * @param hasDivergence whether this broker has a diverged replica or quarantine
      */
     public ControllerPeers(
             Local local,
@@ -255,6 +255,11 @@ public final class ControllerPeers implements ControllerLink {
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         local.liveness().onDivergenceReported(known.id(), request.getHasDivergence());
+        if (request.getHasDivergence()
+                != image.membership().divergences().reported().contains(known.id())) {
+            // The next heartbeat repeats a report that fails.
+            var _ = submit(call, new ControllerCommand.ReportDivergence(known.replicaId(), request.getHasDivergence()));
+        }
         local.liveness().onHeartbeat(request.getBrokerId());
 
         local.liveness()
