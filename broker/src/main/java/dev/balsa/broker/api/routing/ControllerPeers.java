@@ -9,6 +9,7 @@ import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
+import dev.balsa.broker.controller.ControllerCommand.ReportDivergence;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -120,6 +121,7 @@ public final class ControllerPeers implements ControllerLink {
     public CompletableFuture<Long> register(BrokerRegistration registration) {
         RegisterBrokerRequest request = RegisterBrokerRequest.newBuilder()
                 .setRegistration(registration.toMessage())
+                .setHasDivergence(hasDivergence.getAsBoolean())
                 .build();
         return call(ControllerServiceGrpc.getRegisterBrokerMethod(), request)
                 .thenApply(response -> response.getMetadataVersion());
@@ -230,7 +232,12 @@ public final class ControllerPeers implements ControllerLink {
             PeerHandlers.Call call, RegisterBrokerRequest request) throws FailureException {
         BrokerRegistration registration = registration(request.getRegistration());
         local.liveness().onDivergenceReported(registration.id(), /* mayHaveDivergence= */ true);
-        return submit(call, new RegisterBroker(registration)).thenApply(reply -> {
+        CompletableFuture<CommandReply> registered = submit(call, new RegisterBroker(registration));
+        if (request.getHasDivergence()) {
+            registered =
+                    registered.thenCompose(_ -> submit(call, new ReportDivergence(registration.replicaId(), true)));
+        }
+        return registered.thenApply(reply -> {
             local.liveness().onHeartbeat(registration.id());
             return RegisterBrokerResponse.newBuilder()
                     .setMetadataVersion(reply.metadataVersion())
@@ -258,7 +265,7 @@ public final class ControllerPeers implements ControllerLink {
         if (request.getHasDivergence()
                 != image.membership().divergences().reported().contains(known.id())) {
             // The next heartbeat repeats a report that fails.
-            var _ = submit(call, new ControllerCommand.ReportDivergence(known.replicaId(), request.getHasDivergence()));
+            var _ = submit(call, new ReportDivergence(known.replicaId(), request.getHasDivergence()));
         }
         local.liveness().onHeartbeat(request.getBrokerId());
 
