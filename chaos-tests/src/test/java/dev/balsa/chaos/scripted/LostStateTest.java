@@ -49,6 +49,46 @@ class LostStateTest {
         topic.awaitRecords(isTiered ? 0 : 2, 3);
     }
 
+    /** The leader's snapshot completes the state, so the replica keeps running with what it concluded at its start. */
+    @Test
+    void replicaThatHasAlsoLostItsCompactedRecordsServesThemOnceTheyAreCopied() throws IOException {
+        cluster = new ScriptedCluster(3, 3).startAll();
+        topic = new TieredTopic(cluster, "jobs")
+                .create(Map.of(
+                        "remote.storage.enable", "false",
+                        "cleanup.policy", "compact",
+                        "max.compaction.lag.ms", "1000"));
+        compactLargeRecords(0, 3);
+        cluster.kill(1);
+        loseState(1);
+        cluster.broker(1).disk().delete(cluster.broker(1).path("topics/jobs-0/compacted"));
+        compactLargeRecords(3, 8);
+        cluster.start(1);
+
+        cluster.awaitHealthy();
+        cluster.eventually(() -> {
+            topic.moveLeaderTo(1);
+            assertEquals(1, topic.leader());
+        });
+        topic.awaitRecords(0, 8);
+    }
+
+    /** Appends records with distinct keys, and waits until every running broker has deleted the first one's segment. */
+    private void compactLargeRecords(int fromOffset, int toOffset) {
+        for (int offset = fromOffset; offset < toOffset; offset++) {
+            String write = "writes {target {topic: 'jobs'} records {records {key: '%d' value: '%s'}}}"
+                    .formatted(offset, "x".repeat(TieredTopic.RECORD_BYTES));
+            cluster.eventually(() -> assertTrue(TextCalls.of(cluster)
+                    .send(ProduceServiceGrpc.getProduceMethod(), write)
+                    .getResults(0)
+                    .hasAppended()));
+        }
+        String later = "%020d.log".formatted(fromOffset + 2);
+        cluster.eventually(() -> cluster.running()
+                .forEach(id -> assertTrue(
+                        topic.files(id).getFirst().getFileName().toString().compareTo(later) >= 0)));
+    }
+
     @Test
     void twoOfThreeAreRebuiltInTurnOnceTheThirdIsBack() throws IOException {
         start(3, PLAIN);

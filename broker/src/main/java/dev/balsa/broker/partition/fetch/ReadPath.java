@@ -76,7 +76,7 @@ public final class ReadPath {
     private long unstoredTimestampMs = -1;
     /** The log start offset according to committed entries; the segments apply it slightly later. */
     private long committedStartOffset;
-    /** The first local offset after the last snapshot, since the segments are reset asynchronously. */
+    /** The first offset after the last snapshot, since the segments are reset asynchronously. */
     private long snapshotOffset;
 
     private RemoteRecords remote = RemoteRecords.NONE;
@@ -147,7 +147,9 @@ public final class ReadPath {
     }
 
     long localStartOffset() {
-        return Math.max(log.startOffset(), snapshotOffset);
+        // The compacted prefix has the records of a snapshot. A lost one is copied again, so they were not deleted.
+        boolean isInPrefix = log.compacted().endOffset() >= snapshotOffset || log.missingCompactedOffset() > 0;
+        return isInPrefix ? log.startOffset() : Math.max(log.startOffset(), snapshotOffset);
     }
 
     /** Whether this replica has the record only in the object store. */
@@ -226,9 +228,7 @@ public final class ReadPath {
         appliedTerm = snapshot.id().term();
         long nextOffset = AppendState.after(snapshot).nextOffset();
         highWatermark = Math.max(highWatermark, nextOffset);
-        if (log.compacted().endOffset() < nextOffset) {
-            snapshotOffset = Math.max(snapshotOffset, nextOffset);
-        }
+        snapshotOffset = Math.max(snapshotOffset, nextOffset);
         recent.clear();
         waiters.wakeAll();
     }
