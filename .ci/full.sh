@@ -68,6 +68,9 @@ part_models() {
 # The gate runs the first 40 seeds.
 part_cluster-seeds() {
   ./balsa simulate --cluster --from $((seed + 40 + 250 * ($1 - 1))) --seeds 250
+  # The random mix seldom restores a directory while the membership changes.
+  ./balsa simulate --cluster --load unwitnessed-rollback,membership,moves,operator-faults --only \
+    --from $((seed + 50 * ($1 - 1))) --seeds 50
 }
 
 # The gate runs the first 100 seeds.

@@ -5,6 +5,7 @@ import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.Relocator;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The operator's client. It polls cluster health on each broker in turn, records every verdict, and runs recoveries.
@@ -111,11 +113,17 @@ final class SimulatedAdmin extends RawClient {
         repeat(TopicServiceGrpc.getDeleteTopicMethod(), request, ErrorReason.UNKNOWN_TOPIC, deadlineMs(), then);
     }
 
-    /** @param repeated the error which shows that an earlier attempt has taken effect */
+    /** Removes the rate that {@link Relocator} sets, then runs {@code then}; fails the run on a timeout. */
+    void liftThrottle(Runnable then) {
+        context.coverage().count(Allowance.THROTTLE_LIFTED_FOR_HEALTH);
+        repeat(ConfigServiceGrpc.getAlterConfigsMethod(), Relocator.removalOfRate(), null, deadlineMs(), then);
+    }
+
+    /** @param repeated the error which shows that an earlier attempt has taken effect, if there is one */
     private <Q, S> void repeat(
-            MethodDescriptor<Q, S> method, Q request, ErrorReason repeated, long deadlineMs, Runnable then) {
+            MethodDescriptor<Q, S> method, Q request, @Nullable ErrorReason repeated, long deadlineMs, Runnable then) {
         call(method, request, _ -> then.run(), failure -> {
-            if (failure.reason().equals(repeated.name())) {
+            if (repeated != null && failure.is(repeated)) {
                 then.run();
             } else {
                 failAfter(deadlineMs, method.getBareMethodName() + " did not succeed", failure);

@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.workload.Relocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -59,12 +60,20 @@ final class StrayCopy {
             admin.recoverAlone(copy.id(), context.brokers(), then);
             return;
         }
-        admin.recover(() -> {
+        Runnable awaitHealth = () -> {
             admin.whenHealthy(false, () -> {
                 process.stop();
                 probe(clients, "in the healthy copy", then);
             });
             process.start(admin, admin::pauseMs);
+        };
+        // The copy has the cluster's options, and the workload that would lift its throttle cannot reach it.
+        admin.recover(() -> {
+            if (copy.image().brokerConfig(copy.id(), Relocator.THROTTLE) == null) {
+                awaitHealth.run();
+            } else {
+                admin.liftThrottle(awaitHealth);
+            }
         });
     }
 

@@ -23,9 +23,11 @@ import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.ScrubStoreRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupRequest;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Takes, schedules, cancels, verifies and deletes backups, and restores their topics under new names. */
@@ -37,6 +39,7 @@ public final class BackupOperator extends ScriptedClient {
     private final SequencedSet<String> listed = new LinkedHashSet<>();
 
     private List<Backup> backups = List.of();
+    private final Set<String> partial = new HashSet<>();
     private long lastStatusMs = Long.MIN_VALUE;
     private String runningId = "";
     private int requests;
@@ -124,18 +127,31 @@ public final class BackupOperator extends ScriptedClient {
                         BackupServiceGrpc.getGetBackupStatusMethod(),
                         GetBackupStatusRequest.getDefaultInstance(),
                         status -> {
+                            notePartialBackups(status.getJobsList());
                             if (status.getScrub().getCompleted() >= started.getNumber()) {
                                 then.run();
                             }
                         }));
     }
 
-    /** The store has all its objects again, so only a rollback explains a corrupt backup. */
+    private void notePartialBackups(List<BackupJob> jobs) {
+        jobs.stream()
+                .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
+                .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_PARTIAL)
+                .forEach(job -> partial.add(job.getBackupId()));
+    }
+
+    /**
+     * The store has all its objects again, so a backup may be corrupt only after a rollback, or if its job has
+     * reported that it lacks records.
+     */
     private void deleteCorrupt() {
         list(() -> {
             List<String> corrupt = corruptIds();
             if (corrupt.isEmpty()) {
                 backUpAndRestore();
+            } else if (partial.contains(corrupt.getFirst())) {
+                delete(corrupt.getFirst(), this::deleteCorrupt);
             } else if (context.rollbacks().hasBegun()) {
                 deleteReturned(corrupt.getFirst(), this::deleteCorrupt);
             } else {
@@ -173,6 +189,7 @@ public final class BackupOperator extends ScriptedClient {
                     .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
                     .forEach(job -> load.onBackupSeen(job.getBackupId(), lastStatusMs));
             lastStatusMs = invokedMs;
+            notePartialBackups(response.getJobsList());
             runningId = response.getJobsList().stream()
                     .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
                     .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_RUNNING)

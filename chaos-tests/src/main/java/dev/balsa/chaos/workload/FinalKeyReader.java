@@ -94,7 +94,7 @@ public final class FinalKeyReader extends KeyReader {
                 },
                 failure -> {
                     if (failure.is(ErrorReason.OFFSET_OUT_OF_RANGE)) {
-                        report(broker, List.of("the log start offset has advanced"));
+                        report(broker, List.of("the log start offset has advanced: " + failure.message()));
                     }
                     backOff();
                 });

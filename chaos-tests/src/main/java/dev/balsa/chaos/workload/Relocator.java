@@ -37,8 +37,10 @@ import java.util.stream.Collectors;
  * so that a halted replica can stay long enough to be rebuilt.
  */
 public final class Relocator extends RawClient {
+    /** The broker option with which this client slows down its moves. */
+    public static final String THROTTLE = "leader.replication.throttled.rate";
+
     private static final String THROTTLED_PARTITIONS = "leader.replication.throttled.replicas";
-    private static final String THROTTLE = "leader.replication.throttled.rate";
     private static final long CALL_TIMEOUT_MS = 1_000;
     private static final int MAX_MOVES = 8;
 
@@ -109,9 +111,14 @@ public final class Relocator extends RawClient {
     /** The rate also limits the moves of a throttled rebalance or decommission, whose partitions are not listed. */
     private void removeRate() {
         hasRate = false;
+        send("lift the throttle", ConfigServiceGrpc.getAlterConfigsMethod(), removalOfRate(), this::endIteration);
+    }
+
+    /** Returns the request that lets all replicas be copied at full speed. */
+    public static AlterConfigsRequest removalOfRate() {
         var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
         request.addChangesBuilder().setName(THROTTLE).setOperation(OptionChange.Operation.OPERATION_DELETE);
-        send("lift the throttle", ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), this::endIteration);
+        return request.build();
     }
 
     private void next(GetMetadataResponse metadata) {
