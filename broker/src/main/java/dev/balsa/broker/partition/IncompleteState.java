@@ -40,9 +40,11 @@ final class IncompleteState implements ReplicaComponent {
 
     /** Whether this leader leaves writes and snapshots to a successor. */
     boolean awaitsSuccessor() {
-        if (!replica.state().loss().isPending()) {
-            return false;
-        }
+        return replica.state().loss().isPending() && hasSuccessor();
+    }
+
+    /** Whether another voter is fit to take over from this leader, or may turn out to be. */
+    boolean hasSuccessor() {
         boolean isNew = replica.broker().clock().nanos() - electedNanos < DISCOVERY_NANOS;
         return replica.group().peers().stream()
                 .filter(peer -> peer.memberType() == PeerStatus.MemberType.VOTER)

@@ -163,6 +163,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.cleaner(),
                 dependencies.retention().policies().apply(group.id()));
         this.incomplete = new IncompleteState(context, withPendingLoss);
+        reads.leaveReadsToSuccessorIf(incomplete::hasSuccessor);
         this.components = Stream.concat(
                         Stream.of(new ReplicaHousekeeping(context, compaction, remote), incomplete),
                         ofFeatures.stream())

@@ -143,14 +143,15 @@ public final class BackupOperator extends ScriptedClient {
 
     /**
      * The store has all its objects again, so a backup may be corrupt only after a rollback, or if its job has
-     * reported that it lacks records.
+     * reported that it lacks records and a fault has damaged objects.
      */
     private void deleteCorrupt() {
         list(() -> {
             List<String> corrupt = corruptIds();
             if (corrupt.isEmpty()) {
                 backUpAndRestore();
-            } else if (partial.contains(corrupt.getFirst())) {
+            } else if (partial.contains(corrupt.getFirst())
+                    && load.coverage.get(Coverage.Event.OBJECTS_CORRUPTED) > 0) {
                 delete(corrupt.getFirst(), this::deleteCorrupt);
             } else if (context.rollbacks().hasBegun()) {
                 deleteReturned(corrupt.getFirst(), this::deleteCorrupt);

@@ -1,18 +1,23 @@
 package dev.balsa.chaos.scripted;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.FetchedPartition;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +52,53 @@ class LostSegmentsTest {
         followAdvice(2, "broker 2 has lost the files with the oldest records of t-0");
         followAdvice(3, "broker 3 has lost the files with the oldest records of t-0");
         assertCompleteAt(3, RECORDS + 1);
+    }
+
+    @Test
+    void queueDoesNotExpireTheRecordsThatOnlyItsLeaderLacks() throws IOException {
+        TextCalls calls = TextCalls.of(cluster);
+        String receive = "group: 'workers' topic: 't' start: QUEUE_START_EARLIEST max_records: 1 wait_ms: 500";
+        Supplier<Long> nextOffset = () -> cluster.retry(() -> {
+            var received = calls.call(QueueServiceGrpc.getReceiveMethod(), receive);
+            assertEquals(1, received.getDeliveriesCount());
+            return received.getDeliveries(0).getRecord().getOffset();
+        });
+        assertEquals(0, nextOffset.get());
+        runWithoutTheIntactReplica();
+        cluster.advance(Duration.ofSeconds(30));
+
+        cluster.start(1);
+        cluster.eventually(() -> assertEquals(1, cluster.via(1).leader("t", 0)));
+        assertEquals(0, nextOffset.get());
+    }
+
+    @Test
+    void replicaThatHasToWinTheElectionReportsNoLaterLogStart() throws IOException {
+        TieredTopic topic = new TieredTopic(cluster, "t");
+        topic.moveLeaderTo(1);
+        cluster.advance(UNTIL_STATE_IS_SAVED);
+        cluster.kill(3);
+        cluster.via(1).produce("t", 0, "not on broker 3");
+        cluster.kill(2);
+        loseOldestSegment(1);
+        cluster.delay(1, 3, Duration.ofMillis(100));
+        cluster.broker(3).launch();
+
+        boolean hasLed = false;
+        FetchedPartition fetched;
+        do {
+            assertTrue(cluster.elapsed().toMinutes() < 5, "The partition stays unavailable");
+            cluster.advance(Duration.ofMillis(10));
+            hasLed |= topic.replica(1).view().leads();
+            fetched = hasLed ? fetchFirstRecord() : FetchedPartition.getDefaultInstance();
+            assertNotEquals("OFFSET_OUT_OF_RANGE", fetched.getError().getReason());
+        } while (!fetched.hasData());
+    }
+
+    private FetchedPartition fetchFirstRecord() {
+        return TextCalls.of(cluster)
+                .send(FetchServiceGrpc.getFetchMethod(), "partitions {target {topic: 't'} max_bytes: 1}")
+                .getPartitions(0);
     }
 
     @Test

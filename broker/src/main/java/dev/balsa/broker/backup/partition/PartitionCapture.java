@@ -55,11 +55,7 @@ public record PartitionCapture(
                             + " has lost its oldest records; repair it or move the leadership, see `balsa cluster health`");
         }
         if (reads.startsLate()) {
-            throw new FailureException(
-                    ErrorReason.NO_LEADER,
-                    "the leader of " + id(log) + " has lost its oldest records; start the partition's other"
-                            + " brokers or, if no replica has those records, give them up with"
-                            + " `balsa topic delete-records --before " + startOffset + "`");
+            throw reads.lacksOldestRecords().toException();
         }
         if (applied.loss().isPending()) {
             throw new FailureException(

@@ -91,8 +91,8 @@ public final class LogStartPoller {
     }
 
     /**
-     * Returns the log start offset that a majority of the voters has reached, or 0. One replica alone may have lost
-     * files, and a replica in another term may be on the other side of a forced recovery.
+     * Returns the log start offset that a majority of the voters has reached, or 0. A replica that has lost files
+     * does not count, and neither does one in another term, which may be on the other side of a forced recovery.
      */
     static long majorityLogStart(int term, List<BrokerReport.Replica> others) {
         return majority(term, others, BrokerReport.Replica::logStartOffset);
@@ -103,7 +103,7 @@ public final class LogStartPoller {
         int voters =
                 others.stream().mapToInt(BrokerReport.Replica::voters).max().orElse(0);
         return others.stream()
-                .filter(other -> other.voter() && other.term() == term)
+                .filter(other -> other.voter() && other.term() == term && !other.startsLate())
                 .map(offset::applyAsLong)
                 .sorted(Comparator.reverseOrder())
                 .skip(voters / 2)

@@ -35,6 +35,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,6 +81,7 @@ public final class ReadPath {
     private long snapshotOffset;
 
     private RemoteRecords remote = RemoteRecords.NONE;
+    private BooleanSupplier expectsSuccessor = () -> false;
 
     public ReadPath(
             RaftGroup group,
@@ -108,6 +110,11 @@ public final class ReadPath {
     /** Adds the source of the records before the local log. Call it before the first read. */
     public void readRemoteFrom(RemoteRecords records) {
         remote = records;
+    }
+
+    /** Sets the test for whether another replica is about to lead. Call it before the first read. */
+    public void leaveReadsToSuccessorIf(BooleanSupplier isExpected) {
+        expectsSuccessor = isExpected;
     }
 
     /** Whether this replica leads, and has applied all entries of its predecessors. */
@@ -144,6 +151,15 @@ public final class ReadPath {
         long deletedOffset = Math.max(committedStartOffset, log.deletedOffset());
         long movedOffset = Math.max(remote.endOffset(), log.compacted().endOffset());
         return localStartOffset() > Math.max(deletedOffset, movedOffset);
+    }
+
+    /** The retriable error of a leader that {@link #startsLate}, with the remedies. */
+    public Failure lacksOldestRecords() {
+        return Failure.of(
+                ErrorReason.NO_LEADER,
+                "the leader of " + partition + " has lost its oldest records; start the partition's other"
+                        + " brokers or, if no replica has those records, give them up with"
+                        + " `balsa topic delete-records --before " + startOffset() + "`");
     }
 
     long localStartOffset() {
@@ -759,6 +775,10 @@ public final class ReadPath {
     Failure checkLeader() {
         if (!leadership.isLeader()) {
             return leadership.notLeader();
+        }
+        // Consumers would reset their positions past records that the successor has.
+        if (startsLate() && expectsSuccessor.getAsBoolean()) {
+            return leadership.notYetReady();
         }
         // A leader may miss acknowledged writes until it has applied an entry of its own term.
         return hasAppliedOwnTerm() ? null : leadership.notYetReady();

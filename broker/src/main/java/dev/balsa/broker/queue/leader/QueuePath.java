@@ -38,6 +38,9 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
     private boolean hasLogChanged;
     private long chargedBytes;
 
+    /** A leader that has lost its oldest files runs no queue: it would expire records that other replicas have. */
+    private boolean awaitsOldestRecords;
+
     QueuePath(QueueHost host) {
         this.loss = new LostQueueState(host);
         this.host = host;
@@ -107,8 +110,10 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
     }
 
     private void followMetadata() {
+        awaitsOldestRecords = isReady && host.reads().startsLate();
         if (isReady
                 && !loss.isLost()
+                && !awaitsOldestRecords
                 && (leader != null
                         || host.committed().hasQueues()
                         || !host.policies().isEmpty())) {
@@ -140,6 +145,9 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
             if (loss.isLost()) {
                 throw loss.describe().toException();
             }
+            if (host.reads().startsLate()) {
+                throw host.reads().lacksOldestRecords().toException();
+            }
             call.start(leader(), done);
         } catch (FailureException e) {
             done.completeExceptionally(e);
@@ -167,6 +175,9 @@ final class QueuePath implements PartitionQueues, ReplicaComponent {
 
     @Override
     public void onStateChanged() {
+        if (awaitsOldestRecords && !host.reads().startsLate()) {
+            followMetadata();
+        }
         if (hasLogChanged && leader != null) {
             leader.onLogChanged();
         }

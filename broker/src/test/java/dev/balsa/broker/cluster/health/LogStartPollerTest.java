@@ -8,6 +8,10 @@ import org.junit.jupiter.api.Test;
 
 class LogStartPollerTest {
     private static BrokerReport.Replica oneOfThree(int term, long logStartOffset, boolean isVoter) {
+        return oneOfThree(term, logStartOffset, isVoter, /* startsLate= */ false);
+    }
+
+    private static BrokerReport.Replica oneOfThree(int term, long logStartOffset, boolean isVoter, boolean startsLate) {
         return new BrokerReport.Replica(
                 false,
                 term,
@@ -21,7 +25,13 @@ class LogStartPollerTest {
                 List.of(),
                 0,
                 TieringStatus.NONE,
-                false);
+                startsLate);
+    }
+
+    @Test
+    void majorityThatHasLostItsOldestFilesProvesNoDeletion() {
+        BrokerReport.Replica incomplete = oneOfThree(2, 50, true, /* startsLate= */ true);
+        assertEquals(0, LogStartPoller.majorityLogStart(2, List.of(incomplete, incomplete)));
     }
 
     @Test
