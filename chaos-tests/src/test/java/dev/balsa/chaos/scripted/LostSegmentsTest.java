@@ -45,6 +45,7 @@ class LostSegmentsTest {
     void replicaYieldsLeadershipAndHealthComparesItWithTheOthers() throws IOException {
         runWithoutTheIntactReplica();
         cluster.via(2).produce("t", 0, "without the intact replica");
+        cluster.eventually(() -> assertEquals(1, cluster.via(2).startOffset("t", 0)));
 
         cluster.start(1);
         cluster.eventually(() -> assertEquals(1, cluster.via(1).leader("t", 0)));
