@@ -285,6 +285,13 @@ final class Bucket {
         return returnedBackups.contains(backupId);
     }
 
+    /** A controller on the former store may have found a backup there that was deleted only here. */
+    void expectReturnOfBackupsIn(Bucket former) {
+        deleted.stream()
+                .filter(key -> isManifest(key) && former.shows(key))
+                .forEach(key -> returnedBackups.add(ObjectKeys.backupId(key)));
+    }
+
     Set<String> returnedBackups() {
         return returnedBackups;
     }

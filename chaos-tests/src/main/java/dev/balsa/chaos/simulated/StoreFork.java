@@ -70,6 +70,7 @@ final class StoreFork {
         world.queue().in(SimulatedRun.us(durationMs + 1), () -> {
             isOver = true;
             old.setSuccessor(null);
+            bucket.expectReturnOfBackupsIn(old);
             world.coverage().count(Invariant.ONE_STORE);
             done.run();
         });
