@@ -16,6 +16,9 @@ final class NonmonotonicSend implements Checker {
     private final Findings findings = new Findings(Anomaly.NONMONOTONIC_SEND);
     private final Map<Producer, Integer> lastRecords = new HashMap<>();
 
+    /** The last request to initialize each producer, without a partition. A rollback masks the responses. */
+    private final Map<Producer, Long> initLines = new HashMap<>();
+
     NonmonotonicSend(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
@@ -25,6 +28,9 @@ final class NonmonotonicSend implements Checker {
 
     @Override
     public void onInvoked(HistoryLine line, Operation operation) {
+        if (operation.request() instanceof Request.InitTransactions(String transactionalId)) {
+            initLines.put(new Producer(operation.process(), transactionalId, ""), line.number());
+        }
         if (!(operation.request() instanceof Request.Send send) || !send.idempotent()) {
             return;
         }
@@ -48,7 +54,10 @@ final class NonmonotonicSend implements Checker {
         if (records.offset(record) <= records.offset(before)
                 && !historyIndex
                         .allowances()
-                        .allows(Allowance.COMMITTED_BY_REPEATED_EPOCH, mayHaveRepeatedEpoch(before, record))) {
+                        .allows(Allowance.COMMITTED_BY_REPEATED_EPOCH, mayHaveRepeatedEpoch(before, record))
+                && !historyIndex
+                        .allowances()
+                        .allows(Allowance.WRITE_TO_ORPHANED_TRANSACTION, mayBeOrphaned(producer.process(), before))) {
             findings.add(
                     "process " + producer.process() + " sent value " + records.value(before) + " before "
                             + records.value(record) + ", and they are at " + records.offset(before) + " and "
@@ -66,6 +75,16 @@ final class NonmonotonicSend implements Checker {
         return earlier != null
                 && !earlier.equals(historyIndex.records().transaction(record))
                 && historyIndex.rollbacks().isDiverged(earlier.beginLine());
+    }
+
+    /** After a forced recovery, the next initialization gets another producer id, which fences no earlier request. */
+    private boolean mayBeOrphaned(int process, int before) {
+        Transaction earlier = historyIndex.records().transaction(before);
+        return earlier != null
+                && initLines.getOrDefault(new Producer(process, earlier.transactionalId(), ""), 0L)
+                        > earlier.beginLine()
+                && !earlier.isCommitted()
+                && historyIndex.rollbacks().mayHaveTorn(earlier);
     }
 
     /** Returns the first record with a known offset, scanning the send in the given direction. */

@@ -193,6 +193,12 @@ public enum Allowance implements Counter {
             "its transaction can commit the records of an unfinished one from that interval",
             "The coordinator has forgotten the epoch, and does not know that it was rolled back."),
 
+    /** A delayed record of a transaction that a recovery has orphaned follows records of the next producer. */
+    WRITE_TO_ORPHANED_TRANSACTION(
+            Kind.DISASTER,
+            "accepts delayed requests until it is aborted",
+            "No coordinator knows the transaction, so nothing fences it. Its records are never committed."),
+
     /** After a majority of the clocks was wrong, data expires early by up to their error. */
     EXPIRY_BY_WRONG_MAJORITY(
             Kind.DISASTER, "Data then expires early by that much.", "The cluster has no other source of the time."),
