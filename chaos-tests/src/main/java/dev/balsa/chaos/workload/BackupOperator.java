@@ -143,7 +143,7 @@ public final class BackupOperator extends ScriptedClient {
 
     /**
      * The store has all its objects again, so a backup may be corrupt only after a rollback, or if its job has
-     * reported that it lacks records and a fault has damaged objects.
+     * reported that it lacks records and a fault has corrupted objects.
      */
     private void deleteCorrupt() {
         list(() -> {
