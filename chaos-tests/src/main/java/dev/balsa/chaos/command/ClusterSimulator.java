@@ -18,6 +18,8 @@ import dev.balsa.cli.Json;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -192,6 +194,14 @@ final class ClusterSimulator {
 
     /** Minimises the failing plan and prints it with the command that reproduces the failure. */
     private void explain(SimulatedResult failing) {
+        if (failing.violation() != null && failing.violation().getCause() != null) {
+            // The message of an unexpected exception does not say where it was thrown.
+            StringWriter trace = new StringWriter();
+            failing.violation().getCause().printStackTrace(new PrintWriter(trace));
+            trace.toString().lines().forEach(terminal::line);
+        }
+        terminal.progress(
+                "Minimizing the plan of seed " + failing.seed() + " in up to " + MAX_MINIMISING_RUNS + " runs");
         Plan full = SimulatedRun.plan(failing.seed(), options);
         Plan smallest = PlanMinimizer.minimise(full, MAX_MINIMISING_RUNS, plan -> {
                     // A plan without faults does not pass either, but it shows nothing.

@@ -656,7 +656,10 @@ final class SimulatedMachine {
 
     private void scheduleBackgroundWork(SimulatedThreads.Worker background) {
         background.in(BACKGROUND_INTERVAL_US, () -> {
-            Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::stepBackground);
+            // A pause can defer the start of the process until after this task.
+            if (platform != null) {
+                platform.stores().forEach(JournaledLogStore::stepBackground);
+            }
             if (operationsAtStart >= 0 && node != null && node.isReady()) {
                 startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
                 operationsAtStart = -1;

@@ -114,6 +114,17 @@ class SimulatedRunTest {
         passing(2, SimulatedOptions.only(Feature.IDLE).withBrokers(5));
     }
 
+    /** The pause defers the start of the process, and may end just as the first background work is due. */
+    @Test
+    void brokerRestartsWhileItIsPaused() {
+        for (long delayMs = 8; delayMs <= 12; delayMs++) {
+            List<PlannedFault> faults = List.of(
+                    new PlannedFault(1, 100, 400, Fault.of(FaultKind.KILL), new Target.Broker(1)),
+                    new PlannedFault(2, 300, 200 + delayMs, Fault.of(FaultKind.PAUSE), new Target.Broker(1)));
+            passing(1, SimulatedOptions.only(Feature.PRODUCE).withBrokers(3).withPlan(new Plan(1, 3_000, faults)));
+        }
+    }
+
     private static SimulatedResult passing(long seed, SimulatedOptions options) {
         SimulatedResult result = SimulatedRun.run(seed, options);
         assertTrue(result.passed(), result::toString);
