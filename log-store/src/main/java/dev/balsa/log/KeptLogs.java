@@ -54,17 +54,17 @@ public final class KeptLogs {
 
     /** Returns the directories of the diverged logs that have been dropped, until an operator removes them. */
     public List<Path> divergedOrphans() throws IOException {
-        return orphans(DIVERGED_MARK);
+        return marked(io, orphanRoots, DIVERGED_MARK);
     }
 
     /** As {@link #divergedOrphans}, for the logs that could not be compared. */
     public List<Path> unverifiedOrphans() throws IOException {
-        return orphans(UNVERIFIED_MARK);
+        return marked(io, orphanRoots, UNVERIFIED_MARK);
     }
 
-    private List<Path> orphans(String mark) throws IOException {
+    static List<Path> marked(FileIo io, List<Path> roots, String mark) throws IOException {
         List<Path> marked = new ArrayList<>();
-        for (Path root : orphanRoots) {
+        for (Path root : roots) {
             for (String name : io.exists(root) ? io.list(root) : List.<String>of()) {
                 Path directory = root.resolve(name);
                 if (io.isDirectory(directory) && io.exists(directory.resolve(mark))) {
@@ -76,7 +76,6 @@ public final class KeptLogs {
     }
 
     private void mark(GroupLog log, String name, String reason) throws IOException {
-
         Path directory = directory(log);
         io.createDirectories(directory);
         Path mark = directory.resolve(name);

@@ -1,6 +1,7 @@
 package dev.balsa.log;
 
 import dev.balsa.log.DataDirectory.Identity;
+import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import java.io.Closeable;
@@ -32,8 +33,9 @@ public final class Provisioning {
      *
      * @param path readable like any data directory
      * @param reason the text given to {@link #quarantine}
+     * @param divergedLogs the directories in its {@code topics/} and {@code orphans/} that were marked as diverged
      */
-    public record Quarantined(Path path, String reason) {}
+    public record Quarantined(Path path, String reason, List<Path> divergedLogs) {}
 
     private interface Change {
         void apply() throws IOException;
@@ -113,8 +115,11 @@ public final class Provisioning {
             for (String name : io.list(path.resolve(QUARANTINE))) {
                 Path one = path.resolve(QUARANTINE).resolve(name);
                 if (isFormatted(one) && io.exists(one.resolve(REASON))) {
+                    StoreLayout layout = new StoreLayout(one);
                     found.add(new Quarantined(
-                            one, new String(read(one.resolve(REASON)), StandardCharsets.UTF_8).strip()));
+                            one,
+                            new String(read(one.resolve(REASON)), StandardCharsets.UTF_8).strip(),
+                            KeptLogs.marked(io, List.of(layout.topics(), layout.orphans()), KeptLogs.DIVERGED_MARK)));
                 }
             }
         }

@@ -24,8 +24,10 @@ public record Divergences(Set<Integer> reported, Set<Integer> forced) {
         return reported.contains(brokerId) && !forced.contains(brokerId);
     }
 
+    /** A report ends an override, which is meant for a broker that is down and whose data is lost. */
     public Divergences withReport(int brokerId, boolean hasDivergence) {
-        return new Divergences(with(reported, brokerId, hasDivergence), forced);
+        return new Divergences(
+                with(reported, brokerId, hasDivergence), hasDivergence ? with(forced, brokerId, false) : forced);
     }
 
     public Divergences withForce(int brokerId, boolean isForced) {

@@ -442,9 +442,7 @@ public final class Node implements AutoCloseable {
 
     private void listDivergences() throws IOException {
         divergences = directories.quarantined().stream()
-                .filter(one -> one.reason().startsWith(Eviction.Cause.DIVERGED.name()))
-                .map(one -> one.reason() + ". Read them with `balsa log dump " + one.path()
-                        + " --records`, then move or delete that directory")
+                .flatMap(QuarantineReports::of)
                 .toList();
     }
 

@@ -92,12 +92,7 @@ class ControllerReplacementTest {
         awaitOnlyAQuarantineOnThirdNode();
 
         decommission(3, /* force= */ true);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
-        cluster.kill(2);
-        cluster.start(2);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
+        assertDivergenceOfThirdNodeOutlastsAControllerRestart();
 
         assertEquals("the broker was decommissioned", cluster.broker(3).exitsAfter(this::removeQuarantineOfThirdNode));
     }
@@ -112,15 +107,21 @@ class ControllerReplacementTest {
         decommission(3);
         cluster.advance(Duration.ofSeconds(5));
         cluster.kill(3);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
-        cluster.kill(2);
-        cluster.start(2);
-        cluster.advance(Duration.ofSeconds(30));
-        awaitDivergenceOfThirdNode();
+        assertDivergenceOfThirdNodeOutlastsAControllerRestart();
 
         decommission(3, /* force= */ true);
         cluster.eventually(() -> assertEquals(List.of(), cluster.via(2).health().getProblemsList()));
+    }
+
+    @Test
+    void forcedDecommissionOfARunningBrokerDoesNotApplyToALaterOutage() {
+        awaitOnlyAQuarantineOnThirdNode();
+        decommission(3, /* force= */ true);
+        cluster.advance(Duration.ofSeconds(5));
+
+        cluster.kill(3);
+
+        assertDivergenceOfThirdNodeOutlastsAControllerRestart();
     }
 
     @Test
@@ -158,6 +159,15 @@ class ControllerReplacementTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private void assertDivergenceOfThirdNodeOutlastsAControllerRestart() {
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
+        cluster.kill(2);
+        cluster.start(2);
+        cluster.advance(Duration.ofSeconds(30));
+        awaitDivergenceOfThirdNode();
     }
 
     private void awaitDivergenceOfThirdNode() {

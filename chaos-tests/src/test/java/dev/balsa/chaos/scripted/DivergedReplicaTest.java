@@ -18,6 +18,7 @@ import dev.balsa.raft.log.EntryId;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker deletes the files of a replica only if the leader is known to have its committed entries. */
 class DivergedReplicaTest {
@@ -72,6 +75,32 @@ class DivergedReplicaTest {
             StoreLayout.deleteDirectory(broker.disk(), broker.path("orphans/t-0"));
         }
         cluster.awaitHealthy();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"topics/t-0", "orphans/t-0"})
+    void divergedReplicaStaysInHealthAfterItsNodeIsQuarantined(String directory) throws IOException {
+        ScriptedBroker broker = cluster.broker(1);
+        splitTheGroup();
+        awaitDivergence(1, "topics/t-0");
+        if (directory.startsWith("orphans")) {
+            cluster.via(3).reassign("t", 0, List.of(3));
+            awaitDivergence(1, directory);
+        }
+        cluster.kill(1);
+        broker.snapshotDisk();
+        cluster.start(1);
+        cluster.advance(Duration.ofSeconds(10));
+        cluster.kill(1);
+
+        broker.restoreDisk();
+        cluster.start(1);
+        cluster.advance(Duration.ofSeconds(30));
+
+        awaitDivergence(1, "quarantine/");
+        awaitDivergence(1, directory + " holds a former replica");
+        broker.disk().rename(broker.path("quarantine"), Path.of("/reviewed"));
+        cluster.eventually(() -> assertEquals("", divergences(1)));
     }
 
     @Test

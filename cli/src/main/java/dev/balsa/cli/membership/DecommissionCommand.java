@@ -8,6 +8,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
 import dev.balsa.client.admin.MembershipDescription;
+import dev.balsa.client.admin.MoveOptions;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -67,7 +68,12 @@ final class DecommissionCommand extends AdminCommand {
                     && cluster.brokers().stream()
                             .anyMatch(one -> one.id() == broker && one.limits().isEmpty());
             for (ClusterDescription.Problem problem : cluster.problems()) {
-                if (problem.kind().equals("DIVERGED") && problem.broker() == broker && !isOverridden) {
+                if (problem.kind().equals("DIVERGED") && problem.broker() == broker) {
+                    if (isOverridden) {
+                        // The broker's heartbeats have ended the first override if it was running at that time.
+                        admin.membership().decommission(broker, MoveOptions.DEFAULT, /* force= */ true);
+                        return false;
+                    }
                     throw new CommandFailure(
                             ExitCode.CONFLICT,
                             "the decommission is waiting, because " + problem.message(),

@@ -17,6 +17,7 @@ import dev.balsa.broker.error.Futures;
 import dev.balsa.broker.error.LeaderAndEpoch;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.Divergences;
 import dev.balsa.broker.metadata.Ids;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -262,8 +263,8 @@ public final class ControllerPeers implements ControllerLink {
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }
         local.liveness().onDivergenceReported(known.id(), request.getHasDivergence());
-        if (request.getHasDivergence()
-                != image.membership().divergences().reported().contains(known.id())) {
+        Divergences recorded = image.membership().divergences();
+        if (!recorded.equals(recorded.withReport(known.id(), request.getHasDivergence()))) {
             // The next heartbeat repeats a report that fails.
             var _ = submit(call, new ReportDivergence(known.replicaId(), request.getHasDivergence()));
         }

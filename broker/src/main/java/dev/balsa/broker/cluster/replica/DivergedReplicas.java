@@ -123,11 +123,16 @@ public final class DivergedReplicas {
         return hosted.isEmpty() && orphans.isEmpty() && unverified.isEmpty();
     }
 
+    /** A broker must not start if this fails, since it would report that it has no divergence. */
+    void listOrphans() throws IOException {
+        orphans = files.divergedOrphans();
+        unverified = files.unverifiedOrphans();
+    }
+
     /** Writes the missing marks, and notices the directories that an operator has deleted. */
     void refresh() {
         try {
-            orphans = files.divergedOrphans();
-            unverified = files.unverifiedOrphans();
+            listOrphans();
             for (Divergence divergence : List.copyOf(unmarked.values())) {
                 files.markDiverged(divergence.log(), divergence.cause());
                 unmarked.remove(divergence.log().descriptor().group());

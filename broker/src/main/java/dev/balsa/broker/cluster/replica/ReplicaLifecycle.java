@@ -129,7 +129,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 start(log, dependencies.raftSettings());
             }
         }
-        halts.diverged().refresh();
+        halts.diverged().listOrphans();
         tasks.forEach((group, task) -> enqueue(group, new PendingTask(task, loaded.partition(group))));
         for (PartitionAssignment assignment : loaded.partitions().values()) {
             RaftGroupId group = assignment.partition().group();

@@ -19,6 +19,8 @@ import dev.balsa.broker.metadata.MetadataRecords;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.proto.internal.v1.ReleaseReplicaRequest;
 import dev.balsa.proto.internal.v1.ReleaseReplicaResponse;
 import dev.balsa.raft.RaftGroupId;
@@ -442,6 +444,30 @@ class HaltRecoveryTest {
         broker.clock.advanceMs(3_000);
         broker.lifecycle.retry();
         assertEquals(0, broker.work.size());
+    }
+
+    @Test
+    void brokerDoesNotStartIfItCannotListItsFormerReplicas() {
+        diverge();
+        broker.deleteTopic();
+        broker.work();
+
+        assertThrows(
+                UncheckedIOException.class,
+                () -> broker.restart(disk -> new ForwardingFileIo(disk) {
+                    @Override
+                    protected FileHandle wrap(Path path, FileHandle file) {
+                        return file;
+                    }
+
+                    @Override
+                    public List<String> list(Path directory) throws IOException {
+                        if (directory.endsWith("orphans")) {
+                            throw new IOException("Input/output error");
+                        }
+                        return super.list(directory);
+                    }
+                }));
     }
 
     @Test

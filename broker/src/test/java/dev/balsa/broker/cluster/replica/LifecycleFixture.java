@@ -24,6 +24,7 @@ import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.internal.v1.MetadataRecord;
 import dev.balsa.proto.internal.v1.ReleaseReplicaRequest;
 import dev.balsa.proto.internal.v1.ReleaseReplicaResponse;
@@ -46,6 +47,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +113,10 @@ final class LifecycleFixture implements ReplicaFactory, ReplicaInitializer, Imag
     }
 
     void restart() {
+        restart(UnaryOperator.identity());
+    }
+
+    void restart(UnaryOperator<FileIo> faults) {
         disk = disk.afterKill();
         work.clear();
         var small =
@@ -120,7 +126,7 @@ final class LifecycleFixture implements ReplicaFactory, ReplicaInitializer, Imag
                 new Class<?>[] {PartitionStateStore.class},
                 (_, method, arguments) -> producerCalls.add(method.getName() + " " + arguments[0]));
         try {
-            logs = LogDirectories.stepped(disk, List.of(DATA), small, clock);
+            logs = LogDirectories.stepped(faults.apply(disk), List.of(DATA), small, clock);
             lifecycle = new ReplicaLifecycle(
                     new LifecycleDependencies(
                             SELF,
