@@ -85,7 +85,7 @@ public final class MembershipAdmin {
     /**
      * Like {@link #decommission(int, MoveOptions)}.
      *
-     * @param force remove a broker that is down although it had reported {@code DIVERGED}
+     * @param force remove a broker that is down although it had reported {@code DIVERGED}; a new report ends this
      */
     public MembershipDescription decommission(int brokerId, MoveOptions options, boolean force) {
         DecommissionBrokerRequest.Builder request = DecommissionBrokerRequest.newBuilder()
