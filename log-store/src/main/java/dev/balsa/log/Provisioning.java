@@ -1,7 +1,6 @@
 package dev.balsa.log;
 
 import dev.balsa.log.DataDirectory.Identity;
-import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import java.io.Closeable;
@@ -115,11 +114,11 @@ public final class Provisioning {
             for (String name : io.list(path.resolve(QUARANTINE))) {
                 Path one = path.resolve(QUARANTINE).resolve(name);
                 if (isFormatted(one) && io.exists(one.resolve(REASON))) {
-                    StoreLayout layout = new StoreLayout(one);
+                    List<Path> logRoots = List.of(one.resolve("topics"), one.resolve("orphans"));
                     found.add(new Quarantined(
                             one,
                             new String(read(one.resolve(REASON)), StandardCharsets.UTF_8).strip(),
-                            KeptLogs.marked(io, List.of(layout.topics(), layout.orphans()), KeptLogs.DIVERGED_MARK)));
+                            KeptLogs.marked(io, logRoots, KeptLogs.DIVERGED_MARK)));
                 }
             }
         }
