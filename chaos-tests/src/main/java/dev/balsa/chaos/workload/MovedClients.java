@@ -66,9 +66,7 @@ final class MovedClients {
 
     /** Keeps a valid offset, so that only the time of the commit tells a late import that it is late. */
     private void commit(CopyClient client, TopicPartition partition) {
-        FetchedOffset previous =
-                client.offsets(SourceTraffic.READERS).getOrDefault(partition, FetchedOffset.getDefaultInstance());
-        checkCommit(partition, previous);
+        FetchedOffset previous = checkedOffsets(client).getOrDefault(partition, FetchedOffset.getDefaultInstance());
         var request = CommitOffsetsRequest.newBuilder().setGroup(SourceTraffic.READERS);
         request.addOffsetsBuilder()
                 .setTarget(RawProduce.wire(partition))
@@ -117,15 +115,22 @@ final class MovedClients {
                                     && record.getKey().equals(write.key())),
                     write.partition() + " has lost the client's record at offset " + write.offset());
         }
-        client.offsets(SourceTraffic.READERS).forEach(this::checkCommit);
+        checkedOffsets(client);
     }
 
-    private void checkCommit(TopicPartition partition, FetchedOffset offset) {
-        if (committed.contains(partition) && offset.hasOffset()) {
-            require(
-                    offset.getMetadata().equals(CopyAudit.LOCAL),
-                    "An import has replaced the client's commit on " + partition);
+    private Map<TopicPartition, FetchedOffset> checkedOffsets(CopyClient client) {
+        // Another task may commit while the request is in flight, and the response need not show that commit.
+        List<TopicPartition> committedBefore = List.copyOf(committed);
+        Map<TopicPartition, FetchedOffset> offsets = client.offsets(SourceTraffic.READERS);
+        for (TopicPartition partition : committedBefore) {
+            FetchedOffset offset = offsets.get(partition);
+            if (offset != null && offset.hasOffset()) {
+                require(
+                        offset.getMetadata().equals(CopyAudit.LOCAL),
+                        "An import has replaced the client's commit on " + partition);
+            }
         }
+        return offsets;
     }
 
     private void require(boolean holds, String violation) {
