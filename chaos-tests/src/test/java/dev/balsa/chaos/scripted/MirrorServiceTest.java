@@ -192,6 +192,25 @@ class MirrorServiceTest {
         assertEquals(5, fetchOffset().getOffset());
     }
 
+    /** Once the brokers have accepted the jump, the time of the coordinator's log stands still for as long again. */
+    @Test
+    void delayedImportOverwritesNoCommitAfterTheClocksWereSetBack() {
+        put("partitions: 1");
+        calls.call(getImportMirrorOffsetsMethod(), offsetImport(4));
+        for (int id = 1; id <= 3; id++) {
+            cluster.broker(id).setClockError(Duration.ofSeconds(-40));
+        }
+        for (int round = 0; round < 24; round++) {
+            cluster.advance(Duration.ofSeconds(5));
+            calls.call(getImportMirrorOffsetsMethod(), offsetImport(5));
+            String delayed = offsetImport(7);
+
+            cluster.via(2).commit("g", "t", 0, 5);
+
+            assertEquals(Set.of("OFFSET_MISMATCH"), calls.errors(getImportMirrorOffsetsMethod(), delayed));
+        }
+    }
+
     @Test
     void queueFollowsItsSourceUntilItHasWorkersOrIsPromoted() {
         put("partitions: 1");

@@ -223,13 +223,18 @@ public record GroupsState(
                             offset.offset(),
                             offset.leaderEpoch(),
                             offset.metadata(),
-                            lastTimeMs,
+                            commitTimeMs(group.offsets().get(entry.getKey())),
                             offset.writerEpoch(),
                             offset.committerId(),
                             offset.sequence(),
                             offset.recoveryTerm()));
         }
         return group.withOffsets(offsets);
+    }
+
+    /** The log's time stands still after a clock was set back, but a mirror's import tells commits apart by time. */
+    private long commitTimeMs(@Nullable CommittedOffset previous) {
+        return previous == null ? lastTimeMs : ClusterTime.next(previous.committedAtMs() + 1, lastTimeMs);
     }
 
     private static Group removeOffsets(Group group, OffsetsRemoved removed) {
