@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,8 +62,13 @@ class TieringTest {
 
         topic.alter(Map.of("remote.log.copy.disable", "false"));
         topic.awaitUploaded(2);
-        assertEquals(2, topic.objects(".log").size());
-        assertArrayEquals(intact, store.contents("").get(topic.objects(".log").getFirst()));
+        // The corruption moves the leadership. An upload that a former leader has not committed remains as a duplicate.
+        List<ByteBuffer> contents = topic.objects(".log").stream()
+                .map(key -> ByteBuffer.wrap(store.contents("").get(key)))
+                .distinct()
+                .toList();
+        assertEquals(2, contents.size(), topic.objects(".log")::toString);
+        assertArrayEquals(intact, contents.getFirst().array());
 
         awaitQuiescence();
         topic.alter(Map.of("local.retention.ms", "1"));
