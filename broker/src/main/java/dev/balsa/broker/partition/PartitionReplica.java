@@ -410,6 +410,22 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     /**
+     * As {@link #bounds}, but fails if this leader has lost its oldest records. An offset reset or a new queue would
+     * skip them although another replica may have them, and a lag would omit them.
+     */
+    public void completeBounds(Consumer<OffsetBounds> found, Consumer<Failure> failed) {
+        bounds(
+                bounds -> {
+                    if (reads.startsLate()) {
+                        failed.accept(reads.lacksOldestRecords());
+                    } else {
+                        found.accept(bounds);
+                    }
+                },
+                failed);
+    }
+
+    /**
      * Finds the first record with at least this timestamp.
      *
      * @param onDownload called on any thread whenever the search has to wait for the object store

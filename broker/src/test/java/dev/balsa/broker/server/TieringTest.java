@@ -3,8 +3,12 @@ package dev.balsa.broker.server;
 import static dev.balsa.broker.server.TieredTopic.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -13,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,10 +33,16 @@ class TieringTest {
     private LocalBrokers brokers;
 
     private TieredTopic start(int count, Map<String, String> options) throws Exception {
+        return start(count, options, Map.of());
+    }
+
+    private TieredTopic start(int count, Map<String, String> options, Map<String, String> brokerOptions)
+            throws Exception {
         brokers = new LocalBrokers(directory, count, count)
                 .objectStore(store)
                 .option("log.retention.check.interval.ms", "100")
                 .option("object.store.timeout.ms", "2000");
+        brokerOptions.forEach(brokers::option);
         for (int id = 1; id <= count; id++) {
             brokers.start(id);
         }
@@ -74,6 +85,37 @@ class TieringTest {
         topic.alter(Map.of("local.retention.ms", "1"));
         topic.awaitLocalStart(3);
         awaitQuiescence();
+        topic.awaitRecords(0, 3);
+    }
+
+    @Test
+    void anUploadThatAFormerLeaderHasNotCommittedIsCollected() throws Exception {
+        TieredTopic topic =
+                start(3, Map.of("remote.log.copy.disable", "true"), Map.of("object.store.gc.interval.ms", "1000"));
+        topic.fillTo(3);
+        AtomicReference<String> abandoned = new AtomicReference<>();
+        // Holds up the first upload between its write and its commit.
+        Runnable resume = store.block(call -> call.operation() == MemoryObjectStore.Operation.GET
+                && call.key().endsWith(".log")
+                && !topic.objects(".log").isEmpty()
+                && (abandoned.compareAndSet(null, call.key()) || call.key().equals(abandoned.get())));
+        try {
+            topic.alter(Map.of("remote.log.copy.disable", "false"));
+            eventually(() -> assertNotNull(abandoned.get()));
+            assertTrue(topic.objects(".log").contains(abandoned.get()));
+            var request = TransferLeadershipRequest.newBuilder().setToBroker(topic.leader() % 3 + 1);
+            request.getTargetBuilder().setTopic("events");
+            eventually(() ->
+                    PartitionServiceGrpc.newBlockingStub(brokers.channel(1)).transferLeadership(request.build()));
+            topic.awaitUploaded(2);
+        } finally {
+            resume.run();
+        }
+
+        eventually(() -> assertEquals(2, topic.objects(".log").size()));
+        assertFalse(topic.objects(".log").contains(abandoned.get()));
+        topic.alter(Map.of("local.retention.ms", "1"));
+        topic.awaitLocalStart(3);
         topic.awaitRecords(0, 3);
     }
 

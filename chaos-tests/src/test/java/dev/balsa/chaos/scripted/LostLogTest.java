@@ -155,6 +155,42 @@ class LostLogTest {
                 values.stream().limit(14).map(String::strip).toList());
     }
 
+    @Test
+    void lostLearnerThatOnlyTheSnapshotNamesNeverVotesAfterARecovery() {
+        createTopicOn(List.of(3, 4), Map.of("segment.bytes", "1MiB"));
+        write(30);
+        slowDownCopiesTo(5);
+        cluster.via(3).startReassignment("t", 0, List.of(3, 4, 5));
+        stepUntil(() -> cluster.broker(5).runsReplica("t-0")
+                && !status(3).configuration().learners().isEmpty());
+        var lost = status(5).self();
+        cluster.kill(5);
+        long learnerIndex = status(3).lastIndex();
+        for (int i = 0; i < 6; i++) {
+            cluster.eventually(() -> cluster.via(3).produce("t", 0, "x".repeat(600_000)));
+        }
+        new TieredTopic(cluster, "t").deleteBefore(35);
+        cluster.await(
+                "the entry that added the learner is deleted", () -> status(3).baseIndex() > learnerIndex);
+        assertFalse(status(3).configuration().learners().isEmpty());
+        cluster.kill(4);
+
+        cluster.via(3).recover(4, 5);
+        cluster.kill(3);
+        cluster.start(3);
+
+        cluster.eventually(() -> cluster.via(3).produce("t", 0, "after"));
+        assertEquals(
+                List.of(status(3).self()), List.copyOf(status(3).configuration().voters()));
+
+        cluster.heal();
+        cluster.start(4, 5);
+        cluster.awaitHealthy();
+        var members = status(3).configuration();
+        assertTrue(members.learners().isEmpty() && !members.voters().contains(lost), members::toString);
+        assertEquals(3, members.voters().size());
+    }
+
     /** Forbidding only the campaign would leave this hole. */
     @Test
     void returningReplicaGivesNoVoteToOneThatMissedItsRemoval() {

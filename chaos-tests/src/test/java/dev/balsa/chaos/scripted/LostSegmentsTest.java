@@ -10,6 +10,7 @@ import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedPartition;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import io.grpc.StatusRuntimeException;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -112,6 +114,33 @@ class LostSegmentsTest {
         cluster.start(1);
         topic.awaitLocalStart(RECORDS - 1);
         topic.awaitRecords(0, RECORDS);
+    }
+
+    @Test
+    void resetAndNewQueueWaitForALeaderThatHasAllRecords() throws IOException {
+        runWithoutTheIntactReplica();
+        var calls = new TextCalls(cluster, 2);
+        String group = "group: 'g' topics: 't' earliest: true";
+        String queue = "group: 'q' topic: 't' start: QUEUE_START_EARLIEST max_records: 1 wait_ms: 500";
+        cluster.advance(Duration.ofSeconds(10));
+
+        assertEquals(Set.of("NO_LEADER"), calls.errors(OffsetServiceGrpc.getResetOffsetsMethod(), group));
+        assertEquals(Set.of("NO_LEADER"), calls.errors(QueueServiceGrpc.getReceiveMethod(), queue));
+
+        cluster.start(1);
+        cluster.await(
+                "the intact replica leads",
+                () -> new TieredTopic(cluster, "t").replica(1).view().leads());
+        assertEquals(
+                0,
+                calls.untilAccepted(OffsetServiceGrpc.getResetOffsetsMethod(), group)
+                        .getOffsets(0)
+                        .getNewOffset());
+        assertEquals(0, cluster.retry(() -> {
+            var received = calls.call(QueueServiceGrpc.getReceiveMethod(), queue);
+            assertEquals(1, received.getDeliveriesCount());
+            return received.getDeliveries(0).getRecord().getOffset();
+        }));
     }
 
     @Test

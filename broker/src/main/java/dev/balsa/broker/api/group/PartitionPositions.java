@@ -151,7 +151,7 @@ public final class PartitionPositions {
                 timeoutNanos,
                 (query, replica, onValue, onFailure) -> replica.awaitBarrier(
                         deadlineNanos,
-                        () -> replica.bounds(
+                        () -> replica.completeBounds(
                                 bounds -> lookUp(query, replica, bounds, deadlineNanos, onValue, onFailure), onFailure),
                         onFailure));
     }
