@@ -99,7 +99,9 @@ class DivergedReplicaTest {
 
         awaitDivergence(1, "quarantine/");
         awaitDivergence(1, directory + " holds a former replica");
-        broker.disk().rename(broker.path("quarantine"), Path.of("/reviewed"));
+        String report = divergences(1);
+        assertEquals(directory.startsWith("topics"), report.contains(" --partition t-0 --records"), report);
+        broker.disk().delete(Path.of(report.substring(report.lastIndexOf(' ') + 1)));
         cluster.eventually(() -> assertEquals("", divergences(1)));
     }
 

@@ -72,7 +72,16 @@ final class ResetOffsetsCommand extends AdminCommand {
             show(admin.groups().resetOffsets(group, names, partitions, target, true), /* asJson= */ false);
             terminal.confirm("Apply these offsets to group " + group + "?", "--yes");
         }
-        show(admin.groups().resetOffsets(group, names, partitions, target, dryRun), terminal.isJson());
+        List<OffsetChange> changes = admin.groups().resetOffsets(group, names, partitions, target, dryRun);
+        show(changes, terminal.isJson());
+        long failed =
+                changes.stream().filter(change -> !change.problem().isEmpty()).count();
+        if (failed > 0) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    failed + " of " + changes.size() + " partitions failed",
+                    "again with --topic TOPIC:NUMBER, once their problem is resolved");
+        }
         if (!terminal.isJson()) {
             terminal.line(dryRun ? "nothing was changed" : "done");
         }

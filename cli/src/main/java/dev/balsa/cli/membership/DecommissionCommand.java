@@ -8,9 +8,10 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
 import dev.balsa.client.admin.MembershipDescription;
-import dev.balsa.client.admin.MoveOptions;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,11 +34,16 @@ final class DecommissionCommand extends AdminCommand {
     @Mixin
     private Moves moves = new Moves();
 
+    /** Well above the time that the controller needs to declare a broker dead. */
+    private static final Duration OVERRIDE_TIMEOUT = Duration.ofMinutes(1);
+
     @Parameters(paramLabel = "BROKER", description = "Broker id.")
     private int broker;
 
     @Option(names = "--force", description = "Remove a broker that is down although it had reported a divergence.")
     private boolean force;
+
+    private OptionalLong overrideAwaitedSinceNanos = OptionalLong.empty();
 
     @Override
     protected void run() throws IOException {
@@ -70,8 +76,7 @@ final class DecommissionCommand extends AdminCommand {
             for (ClusterDescription.Problem problem : cluster.problems()) {
                 if (problem.kind().equals("DIVERGED") && problem.broker() == broker) {
                     if (isOverridden) {
-                        // The broker's heartbeats have ended the first override if it was running at that time.
-                        admin.membership().decommission(broker, MoveOptions.DEFAULT, /* force= */ true);
+                        requireOverrideInEffect();
                         return false;
                     }
                     throw new CommandFailure(
@@ -82,6 +87,19 @@ final class DecommissionCommand extends AdminCommand {
             }
         }
         return false;
+    }
+
+    /** Heartbeats end the override. Renewing it here could restart a decommission that was just cancelled. */
+    private void requireOverrideInEffect() {
+        long nowNanos = System.nanoTime();
+        overrideAwaitedSinceNanos = OptionalLong.of(overrideAwaitedSinceNanos.orElse(nowNanos));
+        if (nowNanos - overrideAwaitedSinceNanos.getAsLong() > OVERRIDE_TIMEOUT.toNanos()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "the decommission is still waiting; --force ends if broker " + broker
+                            + " reports its divergence again",
+                    "the same command again, now that the broker is down");
+        }
     }
 
     /** The broker that responds may learn of the removal a moment after the controller. */

@@ -179,6 +179,8 @@ class GroupCommandsTest {
         balsa("group", "reset-offsets", "readers", "--topic", "logs:1", "--to=-4", "--yes")
                 .ok();
         assertEquals(offsets(1, 6, 10), consume(4));
+        balsa("group", "reset-offsets", "newcomers", "--topic", "logs:1", "--to=-4", "--yes")
+                .failsWith(ExitCode.FAILED, "1 of 1 partitions failed");
         balsa("group", "reset-offsets", "readers", "--to", "somewhere", "--yes")
                 .failsWith(ExitCode.USAGE, "not a valid reset target");
 
