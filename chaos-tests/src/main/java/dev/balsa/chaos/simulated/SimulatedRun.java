@@ -44,7 +44,8 @@ public final class SimulatedRun {
     private static final String TOPIC = "orders";
     private static final String GROUP = "readers";
     private static final HistoryHeader.MinimumActivity MIN_ACTIVITY = new HistoryHeader.MinimumActivity(100, 1);
-    private static final long MAX_EVENTS = 20_000_000;
+    // Ends a livelock. A high rate with many slow repairs has taken 26 million events without one.
+    private static final long MAX_EVENTS = 40_000_000;
     private static final long MAX_HEALED_MS = 12_000;
 
     /** The call timeout plus time for the response to arrive. */
